@@ -7,11 +7,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Condition types of KickPolicy, KickRequest and KickNotification. Ready, Reconciling and Stalled follow kstatus; unlike most
-// users of that vocabulary KICK also writes Reconciling and Stalled when they are False, so that a reader never has
-// to tell "absent" from "no".
+// Condition types of KickPolicy, KickRequest and KickNotification. Ready, Reconciling and Stalled follow kstatus. KICK also writes
+// Reconciling and Stalled when they are False, so that a client never has to interpret a missing condition.
 const (
-	// ConditionReady is True when the object is where it should be: a policy is in force, a request ended well.
+	// ConditionReady is True when a policy is in force or a request has ended well.
 	ConditionReady = "Ready"
 	// ConditionReconciling is True while KICK expects progress without anybody's help.
 	ConditionReconciling = "Reconciling"
@@ -19,12 +18,12 @@ const (
 	ConditionStalled = "Stalled"
 )
 
-// ConditionRestarted tells, on a KickRequest, whether the change led to a restart: True after a completed one, False
-// when none was needed or it failed, Unknown while undecided.
+// ConditionRestarted reports whether a KickRequest led to a restart. It is True after a completed restart, False if the restart
+// was not needed or failed, and Unknown while the request is open.
 const ConditionRestarted = "Restarted"
 
-// ConditionScopeExclusive tells, on a KickPolicy, whether it alone selects its workloads. Sharing them is no fault: then
-// all policies have to permit a restart.
+// ConditionScopeExclusive reports whether a KickPolicy is the only policy that selects its workloads. Policies may share a
+// workload. All of them then have to permit its restart.
 const ConditionScopeExclusive = "ScopeExclusive"
 
 // Reasons of the condition ScopeExclusive.
@@ -39,7 +38,7 @@ const (
 const (
 	// ReasonSucceeded: a policy is in force; a request's restart is complete.
 	ReasonSucceeded = "Succeeded"
-	// ReasonProgressing: work is going on and nothing more can be said.
+	// ReasonProgressing: KICK is at work, and no more specific reason applies.
 	ReasonProgressing = "Progressing"
 )
 
@@ -49,8 +48,8 @@ const (
 	ReasonSuspended = "Suspended"
 	// ReasonSelectorInvalid: a selector does not parse, so the policy selects nothing.
 	ReasonSelectorInvalid = "SelectorInvalid"
-	// ReasonScheduleInvalid: a window does not parse, so the policy is closed. On a request (WaitingForGate): a policy of
-	// its workload is.
+	// ReasonScheduleInvalid: a window does not parse, so the policy permits no restart. The requests of its workloads show the same
+	// reason in phase WaitingForGate.
 	ReasonScheduleInvalid = "ScheduleInvalid"
 	// ReasonReservedNamespace: the policy lives in KICK's own namespace, which is never managed.
 	ReasonReservedNamespace = "ReservedNamespace"
@@ -62,14 +61,14 @@ const (
 	ReasonSecretMissing = "SecretMissing"
 	// ReasonSecretNotPermitted: the Secret lacks the label kick.dev/notification and is not permitted otherwise.
 	ReasonSecretNotPermitted = "SecretNotPermitted"
-	// ReasonSecretInvalid: the Secret holds no URL, or headers that are none.
+	// ReasonSecretInvalid: the Secret holds no valid URL, or malformed headers.
 	ReasonSecretInvalid = "SecretInvalid"
-	// ReasonHostNotPermitted: whoever runs KICK does not permit messages to the host of the URL.
+	// ReasonHostNotPermitted: KICK's administrator does not permit messages to the host of the URL.
 	ReasonHostNotPermitted = "HostNotPermitted"
-	// ReasonDeliveryFailing: the receiver does not take a message; it is sent again.
+	// ReasonDeliveryFailing: the receiver does not accept a message. KICK retries.
 	ReasonDeliveryFailing = "DeliveryFailing"
-	// ReasonReceiverGone: the receiver answers that it is there no more. Nothing is sent to it until the notification or what
-	// its Secret says changes.
+	// ReasonReceiverGone: the receiver answers that it no longer exists. KICK sends nothing until the notification or the content of
+	// its Secret changes.
 	ReasonReceiverGone = "ReceiverGone"
 )
 
@@ -79,18 +78,18 @@ const (
 	ReasonPolicySuspended = "PolicySuspended"
 	// ReasonDryRun (WaitingForGate): the Pods are stale, and every policy that selects the workload is a dry run.
 	ReasonDryRun = "DryRun"
-	// ReasonMissingSource (WaitingForGate): a source or key that new Pods could not start without does not exist.
+	// ReasonMissingSource (WaitingForGate): new Pods could not start, because a required source or key does not exist.
 	ReasonMissingSource = "MissingSource"
 	// ReasonMinInterval (WaitingForGate): the workload was restarted a short while ago.
 	ReasonMinInterval = "MinInterval"
-	// ReasonConcurrencyLimit (WaitingForGate): as many workloads as a policy or the cluster permits are restarting.
+	// ReasonConcurrencyLimit (WaitingForGate): a policy or the cluster has reached its limit on concurrent restarts.
 	ReasonConcurrencyLimit = "ConcurrencyLimit"
 	// ReasonOutsideSchedule (WaitingForGate): the windows of a policy are closed; status.gate tells when they open.
 	ReasonOutsideSchedule = "OutsideSchedule"
-	// ReasonNeverOpens (WaitingForGate): the windows of the policies do not open within 366 days. On a KickPolicy, which is Ready all the
-	// same: its own do not.
+	// ReasonNeverOpens (WaitingForGate): the windows of the policies do not open within 366 days. A KickPolicy shows this reason for
+	// its own windows, and stays Ready.
 	ReasonNeverOpens = "NeverOpens"
-	// ReasonQuietPeriod (WaitingForGate): changes are still coming in and are collected.
+	// ReasonQuietPeriod (WaitingForGate): KICK waits for further changes, to cover them with one restart.
 	ReasonQuietPeriod = "QuietPeriod"
 
 	// ReasonConfigurationError (WaitingForGate): a sync window of the owner's AppProject, or a setting of Argo CD it
@@ -109,10 +108,9 @@ const (
 
 	// ReasonOwnerDeleting (WaitingForApplicationSync): the owner is being deleted.
 	ReasonOwnerDeleting = "OwnerDeleting"
-	// ReasonOwnerSuspended (WaitingForApplicationSync): reconciliation of the owner is switched off, so that its status
-	// says nothing.
+	// ReasonOwnerSuspended (WaitingForApplicationSync): the owner is not being reconciled, so its status may be out of date.
 	ReasonOwnerSuspended = "OwnerSuspended"
-	// ReasonSyncInProgress (WaitingForApplicationSync): the owner is at work, or about to be.
+	// ReasonSyncInProgress (WaitingForApplicationSync): a sync of the owner is running or due.
 	ReasonSyncInProgress = "SyncInProgress"
 	// ReasonOutOfSync (WaitingForApplicationSync): the owner differs from its source, or failed to apply it.
 	ReasonOutOfSync = "OutOfSync"
@@ -126,11 +124,10 @@ const (
 	ReasonStamping = "Stamping"
 	// ReasonRollingOut (Executing): the stamp is on the template, the workload controller replaces the Pods.
 	ReasonRollingOut = "RollingOut"
-	// ReasonAwaitingManualReplacement (Executing): the stamp is on the template of a workload with update strategy
-	// OnDelete; it ends when its Pods have been deleted by somebody.
+	// ReasonAwaitingManualReplacement (Executing): the stamp is on the template of a workload with update strategy OnDelete. The
+	// restart ends when somebody has deleted the old Pods.
 	ReasonAwaitingManualReplacement = "AwaitingManualReplacement"
-	// ReasonRestartDenied (Executing): the API server refuses the stamp, for want of a right or by an admission
-	// policy.
+	// ReasonRestartDenied (Executing): the API server refuses the stamp, because KICK lacks a right or an admission policy objects.
 	ReasonRestartDenied = "RestartDenied"
 
 	// ReasonAlreadyFresh (NoLongerRequired): every running Pod provably carries the change.
@@ -140,7 +137,7 @@ const (
 
 	// ReasonRolloutFailed (Failed): the Deployment exceeded its progress deadline after the stamp.
 	ReasonRolloutFailed = "RolloutFailed"
-	// ReasonRolloutDeadlineExceeded (Failed): the rollout after the stamp came no further for the rollout deadline.
+	// ReasonRolloutDeadlineExceeded (Failed): the rollout after the stamp made no progress within the rollout deadline.
 	ReasonRolloutDeadlineExceeded = "RolloutDeadlineExceeded"
 	// ReasonStampRemoved (Failed): somebody keeps removing the stamp from the Pod template.
 	ReasonStampRemoved = "StampRemoved"
@@ -149,7 +146,7 @@ const (
 	ReasonRolledBack = "RolledBack"
 )
 
-// Terminal tells whether a request in this phase has ended.
+// Terminal reports whether a request in this phase has ended.
 func (p Phase) Terminal() bool {
 	switch p {
 	case PhaseSucceeded, PhaseNoLongerRequired, PhaseFailed:
@@ -159,8 +156,8 @@ func (p Phase) Terminal() bool {
 	}
 }
 
-// OpenSince is when the request was opened for the changes it is about, the zero time for one that has ended. Restarted is Unknown from
-// then on, while Ready may have been False before: after a restart that failed.
+// OpenSince returns when the request was last opened, or the zero time if the request has ended. It reads the condition Restarted,
+// because Ready does not change when a failed request reopens.
 func (s *KickRequestStatus) OpenSince() time.Time {
 	restarted := meta.FindStatusCondition(s.Conditions, ConditionRestarted)
 	if restarted == nil || restarted.Status != metav1.ConditionUnknown {
@@ -169,7 +166,7 @@ func (s *KickRequestStatus) OpenSince() time.Time {
 	return restarted.LastTransitionTime.Time
 }
 
-// Waiting tells whether a request in this phase is held back.
+// Waiting reports whether a request in this phase is held back.
 func (p Phase) Waiting() bool {
 	switch p {
 	case PhaseWaitingForGate, PhaseWaitingForOwner, PhaseWaitingForApplicationSync, PhaseWaitingForRollout:

@@ -1,6 +1,6 @@
-// Package v1alpha1 holds the kick.dev/v1alpha1 API: KickPolicy says which workloads KICK restarts and for
-// which sources, KickRequest is one workload's restart from first sight to its end, KickLedger is what KICK
-// remembers of the sources it has seen, KickNotification sends messages about restarts.
+// Package v1alpha1 holds the kick.dev/v1alpha1 API. A KickPolicy selects the workloads that KICK restarts. A KickRequest follows
+// the restart of one workload. A KickLedger records the sources that KICK has seen. A KickNotification sends messages about
+// restarts.
 //
 // The package depends on apimachinery alone, so that clients may import it without a controller library.
 //

@@ -6,9 +6,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// SourceRecord is what KICK remembers of one source: enough to tell, at any later sight of it, whether its content
-// changed and when. In a ledger it is a string that holds the JSON of these fields: the API server checks and tracks
-// every field of every record at each write of a ledger, which would cost it most of the write.
+// SourceRecord lets KICK detect and date a change of one source. A ledger stores each record as a JSON string. Otherwise the API
+// server would spend most of each write on checking and tracking the fields of all records.
 //
 // +kubebuilder:validation:Type=string
 type SourceRecord struct {
@@ -38,7 +37,7 @@ type SourceRecord struct {
 	// +required
 	LastWrite metav1.Time `json:"lastWrite"`
 
-	// createdAt is when the source was created that was seen first. Absent in records of a time when that was not kept.
+	// createdAt is the creation time of the source when KICK first saw it. Records from older releases lack the field.
 	//
 	// +optional
 	CreatedAt metav1.Time `json:"createdAt,omitzero"`
@@ -48,24 +47,24 @@ type SourceRecord struct {
 	// +required
 	Fingerprint []byte `json:"fingerprint"`
 
-	// keyID names the key of the fingerprint. A record under another key is taken anew, without a restart.
+	// keyID names the key of the fingerprint. KICK replaces a record made under another key, without a restart.
 	//
 	// +required
 	KeyID string `json:"keyID"`
 
-	// encoding is the version of the encoding under the fingerprint; treated like keyID.
+	// encoding is the version of the format in which the content was digested. KICK treats another version like another keyID.
 	//
 	// +required
 	Encoding int32 `json:"encoding"`
 
-	// keys holds the digest and the last change of each key of the content, of at most 256 keys.
+	// keys holds the digest and the last change of each key, for a source of at most 256 keys.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=512
 	Keys []KeyRecord `json:"keys,omitempty"`
 
-	// keysOmitted is true for a source of more keys: then any change counts as one of every key.
+	// keysOmitted is true for a source of more than 256 keys. Any change then counts as a change of every key.
 	//
 	// +optional
 	KeysOmitted bool `json:"keysOmitted,omitempty"`
@@ -89,8 +88,8 @@ func (r SourceRecord) MarshalJSON() ([]byte, error) {
 	return json.Marshal(string(text))
 }
 
-// UnmarshalJSON implements json.Unmarshaler. What cannot be read, because somebody edited it, is the zero record, which
-// names no source: an error would keep the other records from being read.
+// UnmarshalJSON implements json.Unmarshaler. An unreadable record becomes the zero record, which names no source. An error would
+// make the other records of the ledger unreadable too.
 func (r *SourceRecord) UnmarshalJSON(data []byte) error {
 	var (
 		text   string
@@ -103,9 +102,9 @@ func (r *SourceRecord) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// KeyRecord is what KICK remembers of one key of a source.
+// KeyRecord is the record of one key of a source.
 type KeyRecord struct {
-	// name of the key. Empty for all keys that may have gone while the source had too many to be recorded.
+	// name of the key. The empty name stands for all keys that may have been removed while the source had too many keys to record.
 	//
 	// +required
 	Name string `json:"name"`
@@ -115,14 +114,14 @@ type KeyRecord struct {
 	// +optional
 	Digest []byte `json:"digest,omitempty"`
 
-	// changedAt is when the value last changed, appeared or went.
+	// changedAt is when the key was last changed, added or removed.
 	//
 	// +required
 	ChangedAt metav1.MicroTime `json:"changedAt"`
 }
 
-// KickLedger holds the records of the sources of one namespace. Ledgers live in KICK's own namespace and are
-// not meant to be edited: removing one makes KICK take its sources anew, without restarting anything that is fresh.
+// KickLedger holds the records of the sources of one namespace. Ledgers live in KICK's own namespace. Do not edit them. If a
+// ledger is deleted, KICK records its sources again and restarts no fresh workload.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:categories=kick

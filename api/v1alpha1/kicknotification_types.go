@@ -4,12 +4,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// NotificationSecretLabel marks, with the value "true", a Secret that KickNotifications of its namespace may use. Without
-// it whoever may write notifications, but not read Secrets, could have any Secret read.
+// NotificationSecretLabel, with the value "true", lets KickNotifications of the same namespace use a Secret. Without the label, a
+// user who may write notifications but not read Secrets could make KICK read any Secret.
 const NotificationSecretLabel = "kick.dev/notification"
 
-// NotificationRecordPrefix begins the annotations of a KickRequest in which KICK keeps what it has told about it, one
-// annotation for each KickNotification, whose name follows.
+// NotificationRecordPrefix, followed by the name of a KickNotification, is an annotation of a KickRequest. The annotation records
+// the messages that KICK has sent about the request.
 const NotificationRecordPrefix = "notification.kick.dev/"
 
 // The keys of a Secret that a KickNotification uses.
@@ -20,14 +20,14 @@ const (
 	NotificationHeadersKey = "headers"
 )
 
-// NotificationEvent is something that a KickNotification tells.
+// NotificationEvent is an occasion for a message.
 //
 // +kubebuilder:validation:Enum=WaitingTooLong;Succeeded;Failed
 type NotificationEvent string
 
 // The events of a KickNotification.
 const (
-	// NotifyWaitingTooLong: a request has been open for spec.waitingThreshold. Told once each time a request opens.
+	// NotifyWaitingTooLong: a request has been open for spec.waitingThreshold. KICK reports each such wait once.
 	NotifyWaitingTooLong NotificationEvent = "WaitingTooLong"
 	// NotifySucceeded: a request ended in phase Succeeded.
 	NotifySucceeded NotificationEvent = "Succeeded"
@@ -35,7 +35,7 @@ const (
 	NotifyFailed NotificationEvent = "Failed"
 )
 
-// NotificationFormat is what the body of a message looks like.
+// NotificationFormat is the format of a message body.
 //
 // +kubebuilder:validation:Enum=JSON;CloudEvents;Slack
 type NotificationFormat string
@@ -44,15 +44,15 @@ type NotificationFormat string
 const (
 	// FormatJSON is an object with the fields that docs/notifications.md lists.
 	FormatJSON NotificationFormat = "JSON"
-	// FormatCloudEvents is a CloudEvent 1.0 in structured mode, whose data is that object.
+	// FormatCloudEvents is a CloudEvent 1.0 in structured mode. Its data is the object of the format JSON.
 	FormatCloudEvents NotificationFormat = "CloudEvents"
-	// FormatSlack is an object with the one field text, as incoming webhooks of Slack and of tools that imitate them take.
+	// FormatSlack is an object with the single field text, for incoming webhooks of Slack and compatible tools.
 	FormatSlack NotificationFormat = "Slack"
 )
 
-// KickNotificationSpec says what is told, and where to.
+// KickNotificationSpec selects the events to report and names the receiver.
 type KickNotificationSpec struct {
-	// events to tell about the requests of the namespace.
+	// events lists the events to report, for all requests of the namespace.
 	//
 	// +required
 	// +listType=set
@@ -60,7 +60,7 @@ type KickNotificationSpec struct {
 	// +kubebuilder:validation:MaxItems=3
 	Events []NotificationEvent `json:"events"`
 
-	// waitingThreshold is after what time an open request has waited too long, at least 1m.
+	// waitingThreshold is how long a request may be open before KICK reports WaitingTooLong. The minimum is 1m.
 	//
 	// Example: 30m
 	//
@@ -78,9 +78,9 @@ type KickNotificationSpec struct {
 	// +kubebuilder:default=JSON
 	Format NotificationFormat `json:"format,omitempty"`
 
-	// secretRef names the Secret, in the same namespace, with where to send: the key url, and optionally the key headers with
-	// one "Name: value" in each line. It must have the label kick.dev/notification: "true", or be permitted by whoever runs
-	// KICK. The host has to be permitted by whoever runs KICK, too.
+	// secretRef names a Secret in the same namespace. Its key url holds the address of the receiver. Its optional key headers holds
+	// one "Name: value" per line. The Secret needs the label kick.dev/notification: "true", unless KICK's administrator permits it
+	// otherwise. The administrator also has to permit the host.
 	//
 	// +required
 	SecretRef NotificationSecret `json:"secretRef"`
@@ -96,30 +96,30 @@ type NotificationSecret struct {
 	Name string `json:"name"`
 }
 
-// KickNotificationStatus is whether messages get through.
+// KickNotificationStatus reports whether messages get through.
 type KickNotificationStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// conditions: Ready, Reconciling and Stalled, always present. Nothing of the Secret is in them.
+	// conditions always holds Ready, Reconciling and Stalled. They show no content of the Secret.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// pause is what the receiver has asked for: nothing is sent to it meanwhile. Absent while it asks for nothing.
+	// pause is set while the receiver has asked KICK to send nothing.
 	//
 	// +optional
 	Pause *NotificationPause `json:"pause,omitempty"`
 }
 
-// NotificationPause is for how long a receiver wants to be sent nothing.
+// NotificationPause is a pause that a receiver has asked for.
 type NotificationPause struct {
-	// until is when the next message is sent. Without it the receiver is gone, and nothing is sent until the notification or what
-	// its Secret says changes.
+	// until is when KICK sends the next message. It is absent if the receiver is gone. KICK then sends nothing until the notification
+	// or the content of its Secret changes.
 	//
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`
@@ -131,8 +131,8 @@ type NotificationPause struct {
 	SecretVersion string `json:"secretVersion"`
 }
 
-// KickNotification sends a message when a restart in its namespace waits too long, succeeds or fails. It is sent at least
-// once, with an id that stays the same however often it is sent.
+// KickNotification sends a message when a restart in its namespace waits too long, succeeds or fails. KICK sends each message at
+// least once. A repeated message keeps its id.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -148,7 +148,7 @@ type KickNotification struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// spec says what is told, and where to.
+	// spec selects the events to report and names the receiver.
 	//
 	// +required
 	Spec KickNotificationSpec `json:"spec"`

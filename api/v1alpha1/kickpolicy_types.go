@@ -6,17 +6,17 @@ import (
 
 // KickPolicySpec says which workloads of the policy's namespace KICK manages.
 type KickPolicySpec struct {
-	// suspend holds back every restart this policy would allow. Changes are still observed; the requests wait, in
-	// phase WaitingForGate with reason PolicySuspended, and go on as soon as suspend is false again.
+	// suspend holds back every restart of this policy. KICK still records changes. Requests wait in phase WaitingForGate with reason
+	// PolicySuspended, and continue as soon as suspend is false.
 	//
 	// +optional
 	// +kubebuilder:default=false
 	Suspend bool `json:"suspend,omitempty"`
 
-	// dryRun judges every change and says what would be restarted, but restarts nothing: the request of a stale workload
-	// waits, in phase WaitingForGate with reason DryRun, and goes on as soon as dryRun is false. While windows are closed,
-	// requests say that instead. Where another policy that is neither suspended nor dry selects the same workload, that one
-	// decides. The guard of a dry policy only warns.
+	// dryRun shows which workloads KICK would restart, and restarts none. The request of a stale workload waits in phase
+	// WaitingForGate with reason DryRun, and continues as soon as dryRun is false. While windows are closed, the request names the
+	// schedule instead. If a policy that is neither suspended nor dry selects the same workload, that policy decides. The guard of a
+	// dry policy only warns.
 	//
 	// +optional
 	// +kubebuilder:default=false
@@ -38,48 +38,48 @@ type KickPolicySpec struct {
 	// +kubebuilder:default={}
 	GitOps GitOps `json:"gitOps,omitzero"`
 
-	// restart says how gently restarts are made.
+	// restart sets the pace of restarts.
 	//
 	// +optional
 	// +kubebuilder:default={}
 	Restart Restart `json:"restart,omitzero"`
 
-	// guard says what happens when somebody other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the
-	// Pod template of a workload the policy selects: Enforce refuses the write and tells how to ask KICK for a restart,
-	// Warn lets it pass with that text as a warning, Off lets it pass. Removing the annotation and going back to a value
-	// that one of the workload's revisions carries (kubectl rollout undo) passes. In YAML, "Off" needs its quotes.
+	// guard applies when somebody other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the Pod template of a
+	// selected workload. Enforce refuses the write and explains how to ask KICK for a restart. Warn allows the write with a warning.
+	// Off allows the write. Every mode allows removing the annotation, and returning to the value of an existing revision (kubectl
+	// rollout undo). In YAML, "Off" needs its quotes.
 	//
 	// +optional
 	// +kubebuilder:default=Enforce
 	Guard GuardMode `json:"guard,omitempty"`
 }
 
-// GuardMode says what happens to foreign restarts of managed workloads.
+// GuardMode says how the webhook answers when somebody other than KICK restarts a managed workload.
 //
 // +kubebuilder:validation:Enum=Enforce;Warn;Off
 type GuardMode string
 
 // The modes of the guard.
 const (
-	// GuardEnforce refuses foreign restarts.
+	// GuardEnforce refuses the restart.
 	GuardEnforce GuardMode = "Enforce"
-	// GuardWarn lets them pass with a warning.
+	// GuardWarn allows the restart with a warning.
 	GuardWarn GuardMode = "Warn"
-	// GuardOff lets them pass.
+	// GuardOff allows the restart.
 	GuardOff GuardMode = "Off"
 )
 
 // GitOps says whether restarts wait for Argo CD or Flux.
 type GitOps struct {
-	// provider is the tool that deploys the workloads. With ArgoCD or Flux each workload has to belong to exactly one
-	// object of that tool, and with Auto to exactly one object of either; a workload of none waits. None asks nobody.
+	// provider is the tool that deploys the workloads. With ArgoCD or Flux, each workload has to belong to exactly one object of that
+	// tool. Auto accepts either tool. A workload without such an owner waits. None turns the check off.
 	//
 	// +optional
 	// +kubebuilder:default=None
 	Provider GitOpsProvider `json:"provider,omitempty"`
 
-	// requireReconciled makes restarts wait until the owner is in sync. With false only its freeze windows, the sync
-	// windows of its Argo CD project, hold restarts back.
+	// requireReconciled makes restarts wait until the owner is in sync. With false, KICK ignores the sync state. The sync windows of
+	// an Argo CD project still apply.
 	//
 	// +optional
 	// +kubebuilder:default=true
@@ -93,9 +93,9 @@ type GitOpsProvider string
 
 // The providers.
 const (
-	// ProviderNone: nobody is asked.
+	// ProviderNone: restarts wait for no tool.
 	ProviderNone GitOpsProvider = "None"
-	// ProviderAuto: whichever tool claims the workload is asked.
+	// ProviderAuto: restarts wait for the tool that owns the workload.
 	ProviderAuto GitOpsProvider = "Auto"
 	// ProviderArgoCD: an Argo CD Application has to own the workload.
 	ProviderArgoCD GitOpsProvider = "ArgoCD"
@@ -103,11 +103,10 @@ const (
 	ProviderFlux GitOpsProvider = "Flux"
 )
 
-// Restart says how gently restarts are made.
+// Restart sets the pace of restarts.
 type Restart struct {
-	// quietPeriod is how long no change may have come before a workload is restarted, so that changes that belong
-	// together lead to one restart. 0s acts at once: new Pods may then start before their kubelet has heard of the change, and
-	// run with the old content.
+	// quietPeriod is how long KICK waits after the last change, so that related changes lead to one restart. With 0s KICK acts at
+	// once. New Pods may then start before their kubelet has seen the change, and run with the old content.
 	//
 	// Example: 30s
 	//
@@ -119,7 +118,7 @@ type Restart struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s')",message="must be a duration such as 90s"
 	QuietPeriod *metav1.Duration `json:"quietPeriod,omitempty"`
 
-	// maxQuiet bounds the wait for quiet, counted from the first change.
+	// maxQuiet caps the wait for a quiet period. It counts from the first change.
 	//
 	// Example: 5m
 	//
@@ -145,8 +144,8 @@ type Restart struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s')",message="must be a duration such as 90s"
 	MinInterval *metav1.Duration `json:"minInterval,omitempty"`
 
-	// maxConcurrent is how many workloads of the policy may be restarting at the same time: stamped, and their rollout
-	// not complete. Without it only the limit of the whole cluster (--max-concurrent-restarts) counts.
+	// maxConcurrent is how many workloads of the policy may restart at the same time. A restart counts from its stamp until its
+	// rollout is complete. By default only the limit of the whole cluster applies (--max-concurrent-restarts).
 	//
 	// Example: 5
 	//
@@ -155,8 +154,9 @@ type Restart struct {
 	// +kubebuilder:validation:Maximum=2147483647
 	MaxConcurrent *int32 `json:"maxConcurrent,omitempty"`
 
-	// rolloutDeadline is for how long a rollout may come no further: no Pod more is replaced or available. After that one that
-	// KICK did not start no longer holds a restart back, and KICK's own counts as failed. While it comes further it may take any time.
+	// rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After
+	// the deadline KICK's own restart fails, and somebody else's rollout no longer holds a restart back. A rollout that makes progress
+	// may take any time.
 	//
 	// Example: 1h
 	//
@@ -221,9 +221,8 @@ type Window struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s')",message="must be positive, such as 2h"
 	Duration string `json:"duration"`
 
-	// timeZone is the IANA time zone on whose clocks cron is read. The default is UTC, whatever zone KICK runs in. A
-	// start that is skipped when clocks go forward happens when the skipped time ends; one that is repeated when they
-	// go back happens twice.
+	// timeZone is the IANA time zone of cron. The default is UTC, whatever zone KICK runs in. If the clocks skip a start, the window
+	// begins at the end of the gap. If the clocks repeat a start, the window begins twice.
 	//
 	// Example: Europe/Berlin
 	//
@@ -235,8 +234,8 @@ type Window struct {
 
 // Discovery selects workloads and sources by their labels, within the policy's namespace.
 type Discovery struct {
-	// workloadSelector selects Deployments, StatefulSets and DaemonSets by their own labels (not those of their
-	// Pods). The empty selector {} selects every one of them in the namespace, so it has to be written out.
+	// workloadSelector selects Deployments, StatefulSets and DaemonSets by their own labels, not by the labels of their Pods. Write {}
+	// to select every workload of the namespace.
 	//
 	// Example: {matchLabels: {app: web}}
 	//
@@ -251,16 +250,16 @@ type Discovery struct {
 	// +optional
 	DependencySelector *metav1.LabelSelector `json:"dependencySelector,omitempty"`
 
-	// granularity says what of a source counts: with Source any change of its content, with Key only changes of the keys
-	// that the workload consumes: those named by secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of
-	// its mounts. envFrom and volumes mounted as a whole consume every key, as does a source of more than 256 keys.
+	// granularity says which changes of a source count. With Source, any change of content counts. With Key, only the keys that the
+	// workload consumes count. A workload names keys by secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of a
+	// mount. envFrom and a volume mounted as a whole consume every key. A source of more than 256 keys always counts as a whole.
 	//
 	// +optional
 	// +kubebuilder:default=Source
 	Granularity Granularity `json:"granularity,omitempty"`
 }
 
-// Granularity says what of a source counts.
+// Granularity says which changes of a source count.
 //
 // +kubebuilder:validation:Enum=Source;Key
 type Granularity string
@@ -273,15 +272,15 @@ const (
 	GranularityKey Granularity = "Key"
 )
 
-// KickPolicyStatus is what KICK reports about a policy.
+// KickPolicyStatus is the observed state of a policy.
 type KickPolicyStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// matchedWorkloads is the number of workloads the policy selects. It is sampled: written when the policy is
-	// reconciled and at most once a minute, so it may lag behind the cluster.
+	// matchedWorkloads is the number of workloads that the policy selects. KICK samples the number at most once a minute, so it may
+	// lag behind the cluster.
 	//
 	// +optional
 	MatchedWorkloads *int32 `json:"matchedWorkloads,omitempty"`
@@ -292,15 +291,15 @@ type KickPolicyStatus struct {
 	// +optional
 	ObservedSources *int32 `json:"observedSources,omitempty"`
 
-	// nextOpenings are the next times at which the schedule permits restarts, so that you can see what its windows mean. The present
-	// one is not listed. Absent for a schedule that is always open or never.
+	// nextOpenings lists the next periods in which the schedule permits restarts, without the present period. It is absent if the
+	// schedule is always open or never opens.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=3
 	NextOpenings []Opening `json:"nextOpenings,omitempty"`
 
-	// conditions: Ready, Reconciling, Stalled and ScopeExclusive, always present, with the reasons of this API group.
+	// conditions always holds Ready, Reconciling, Stalled and ScopeExclusive.
 	//
 	// +optional
 	// +listType=map
@@ -308,14 +307,14 @@ type KickPolicyStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// Opening is a time at which a schedule permits restarts.
+// Opening is a period in which a schedule permits restarts.
 type Opening struct {
-	// from is the first instant of it, RFC 3339 in the time zone of the window that decides it.
+	// from is the start of the period, as RFC 3339 in the time zone of the deciding window.
 	//
 	// +required
 	From string `json:"from"`
 
-	// until is the first instant after it. Absent if it does not end within a year.
+	// until is the first instant after the period. It is absent if the period does not end within a year.
 	//
 	// +optional
 	Until string `json:"until,omitempty"`
@@ -340,7 +339,7 @@ type KickPolicy struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// spec is what the user asks for.
+	// spec selects workloads and says when they may restart.
 	//
 	// +required
 	Spec KickPolicySpec `json:"spec"`

@@ -13,17 +13,17 @@ type KickRequestSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="targetRef is immutable; KICK makes one request per workload"
 	TargetRef TargetRef `json:"targetRef"`
 
-	// manual asks for a restart now, as if a source had changed: it is the one part that people write. Quiet period and
-	// minimum interval do not hold it back; windows and GitOps do, unless override is set.
+	// manual asks for a restart by hand, as if a source had changed. The restart skips the quiet period and the minimum interval. It
+	// waits for windows and GitOps checks, unless override is set.
 	//
 	// +optional
 	Manual *ManualRestart `json:"manual,omitempty"`
 }
 
-// ManualRestart is a person's wish for a restart.
+// ManualRestart asks for a restart by hand.
 type ManualRestart struct {
-	// requestedAt is when the restart was asked for, with six digits of fraction, at most five minutes from now. Pods that
-	// started later need none; a later instant asks again.
+	// requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
+	// that started later need no restart. Set a later time to ask again.
 	//
 	// Example: 2026-08-06T08:20:00.000000Z
 	//
@@ -34,28 +34,28 @@ type ManualRestart struct {
 	// +kubebuilder:validation:Pattern=`^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$`
 	RequestedAt metav1.MicroTime `json:"requestedAt"`
 
-	// requestedBy is the user name of who asks: nobody asks in the name of another.
+	// requestedBy is the name of the user who asks. The webhook refuses any other name.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512
 	RequestedBy string `json:"requestedBy"`
 
-	// reason says why, for those who look at the restart later.
+	// reason explains the restart to later readers.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	Reason string `json:"reason,omitempty"`
 
-	// override lets the restart pass closed windows and GitOps checks. It takes the right to override kickrequests, and is
-	// ignored where KICK runs without the webhook that checks it. A suspended or dry policy, a missing source and the limits
-	// on concurrent restarts still hold.
+	// override lets the restart pass closed windows and GitOps checks. The user needs the verb override on kickrequests. KICK ignores
+	// the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
+	// concurrent restarts still apply.
 	//
 	// +optional
 	Override bool `json:"override,omitempty"`
 }
 
-// TargetRef names one workload object: the UID tells it from an earlier workload of the same name.
+// TargetRef names one workload. The UID distinguishes it from an earlier workload of the same name.
 type TargetRef struct {
 	// apiVersion of the workload.
 	//
@@ -81,7 +81,7 @@ type TargetRef struct {
 	UID types.UID `json:"uid"`
 }
 
-// Phase is the state of a request in the model's transition system.
+// Phase is the state of a request.
 //
 // +kubebuilder:validation:Enum=Pending;WaitingForGate;WaitingForOwner;WaitingForApplicationSync;WaitingForRollout;Executing;Succeeded;NoLongerRequired;Failed
 type Phase string
@@ -92,7 +92,7 @@ const (
 	PhasePending Phase = "Pending"
 	// PhaseWaitingForGate: a policy holds the restart back.
 	PhaseWaitingForGate Phase = "WaitingForGate"
-	// PhaseWaitingForOwner: the GitOps owner of the workload cannot be told.
+	// PhaseWaitingForOwner: KICK cannot determine the GitOps owner of the workload.
 	PhaseWaitingForOwner Phase = "WaitingForOwner"
 	// PhaseWaitingForApplicationSync: the GitOps owner is not in sync.
 	PhaseWaitingForApplicationSync Phase = "WaitingForApplicationSync"
@@ -109,7 +109,7 @@ const (
 	PhaseFailed Phase = "Failed"
 )
 
-// SourceChange is the last relevant change of one source, as far as the workload is concerned.
+// SourceChange is the last change of one source that concerns the workload.
 type SourceChange struct {
 	// kind of the source: Secret or ConfigMap, or Manual for a restart that a person asked for.
 	//
@@ -117,12 +117,12 @@ type SourceChange struct {
 	// +kubebuilder:validation:Enum=Secret;ConfigMap;Manual
 	Kind SourceKind `json:"kind"`
 
-	// name of the source, in the request's namespace. For a manual restart, who asked for it.
+	// name of the source, in the request's namespace. For a restart by hand, the name of the user.
 	//
 	// +required
 	Name string `json:"name"`
 
-	// keys that the workload consumes and that changed, where the policy asks for granularity Key, at most 16.
+	// keys lists up to 16 changed keys that the workload consumes. It is set only with granularity Key.
 	//
 	// +optional
 	// +listType=atomic
@@ -135,8 +135,7 @@ type SourceChange struct {
 	ChangedAt metav1.MicroTime `json:"changedAt"`
 }
 
-// Rollout is the rollout a request is driving, or the last one it drove. It is also the evidence by which later
-// judgements tell what the Pods of that rollout carry.
+// Rollout is the current or last rollout of a request. KICK later uses it as evidence of the content that the Pods carry.
 type Rollout struct {
 	// stamp is the value of the restartedAt annotation that KICK issues, RFC 3339 with nanoseconds. Empty when the
 	// Pods were found to carry the change without a restart by KICK.
@@ -149,8 +148,8 @@ type Rollout struct {
 	// +required
 	StartedAt metav1.MicroTime `json:"startedAt"`
 
-	// replacedAt is when the new Pods had all taken over while old ones were still shutting down. The restart no longer counts
-	// against the limits on concurrent restarts then. Empty where no old Pod took long.
+	// replacedAt is when all new Pods had taken over while old Pods were still shutting down. From then on the restart does not count
+	// against the limits on concurrent restarts. The field is absent if the old Pods ended promptly.
 	//
 	// +optional
 	ReplacedAt *metav1.MicroTime `json:"replacedAt,omitempty"`
@@ -160,25 +159,23 @@ type Rollout struct {
 	// +optional
 	Revision string `json:"revision,omitempty"`
 
-	// issued is true once the stamp was seen on the Pod template. A stamp that is missing after that was removed by
-	// somebody.
+	// issued is true once KICK has seen the stamp on the Pod template. If the stamp is missing later, somebody removed it.
 	//
 	// +optional
 	Issued bool `json:"issued,omitempty"`
 
-	// waitedFor is the reason for which this restart was held back last, such as OutsideSchedule. Empty if it waited for no more
-	// than the quiet period.
+	// waitedFor is the last reason that held this restart back, such as OutsideSchedule. It is empty if the restart waited only for
+	// the quiet period.
 	//
 	// +optional
 	WaitedFor string `json:"waitedFor,omitempty"`
 
-	// manual is true where this restart is one that spec.manual asks for.
+	// manual is true if spec.manual asked for this restart.
 	//
 	// +optional
 	Manual bool `json:"manual,omitempty"`
 
-	// covers lists the change times the decision had seen: Pods of this rollout carry at least this content. The
-	// newest 256 are kept.
+	// covers lists the newest 256 changes that KICK knew when it decided. The Pods of this rollout carry at least this content.
 	//
 	// +optional
 	// +listType=map
@@ -187,7 +184,7 @@ type Rollout struct {
 	// +kubebuilder:validation:MaxItems=256
 	Covers []SourceChange `json:"covers,omitempty"`
 
-	// coversThrough covers, for the sources that covers has no room for, all changes up to this time.
+	// coversThrough applies to the sources that do not fit into covers. The rollout covers their changes up to this time.
 	//
 	// +optional
 	CoversThrough *metav1.MicroTime `json:"coversThrough,omitempty"`
@@ -204,24 +201,24 @@ type Rollout struct {
 	Attempts int32 `json:"attempts,omitempty"`
 }
 
-// Progress is how far a rollout has come.
+// Progress records how far a rollout has come.
 type Progress struct {
 	// revision is the ReplicaSet or ControllerRevision that is rolled out.
 	//
 	// +required
 	Revision string `json:"revision"`
 
-	// replaced is how many Pods of that revision there were at most.
+	// replaced is the highest number of Pods of the revision so far.
 	//
 	// +optional
 	Replaced int32 `json:"replaced,omitempty"`
 
-	// available is how many of them were available at most.
+	// available is the highest number of available Pods of the revision so far.
 	//
 	// +optional
 	Available int32 `json:"available,omitempty"`
 
-	// madeAt is when the rollout last came further, to a quarter of the rollout deadline.
+	// madeAt is when the rollout last made progress, accurate to a quarter of the rollout deadline.
 	//
 	// +required
 	MadeAt metav1.MicroTime `json:"madeAt"`
@@ -255,14 +252,14 @@ type Owner struct {
 	Project string `json:"project,omitempty"`
 }
 
-// Gate is what holds a restart back.
+// Gate describes the check that holds a restart back.
 type Gate struct {
 	// reason is the first check that blocks, also shown by the conditions.
 	//
 	// +required
 	Reason string `json:"reason"`
 
-	// message says in words what is waited for.
+	// message explains the wait.
 	//
 	// +optional
 	Message string `json:"message,omitempty"`
@@ -274,15 +271,14 @@ type Gate struct {
 	RequeueAt string `json:"requeueAt,omitempty"`
 }
 
-// KickRequestStatus is where the request stands.
+// KickRequestStatus is the observed state of a request.
 type KickRequestStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// phase is the state of the request. Succeeded, NoLongerRequired and Failed are terminal; a terminal request
-	// is opened again by a change it does not cover.
+	// phase is the state of the request. Succeeded, NoLongerRequired and Failed are terminal. A new change reopens a terminal request.
 	//
 	// +optional
 	Phase Phase `json:"phase,omitempty"`
@@ -306,7 +302,7 @@ type KickRequestStatus struct {
 	// +optional
 	CausesOmitted int32 `json:"causesOmitted,omitempty"`
 
-	// owner is the GitOps object that deploys the workload, where a policy asks for one and it is known.
+	// owner is the GitOps object that deploys the workload. It is set if a policy names a provider and KICK has found the object.
 	//
 	// +optional
 	Owner *Owner `json:"owner,omitempty"`
@@ -317,25 +313,24 @@ type KickRequestStatus struct {
 	// +optional
 	Gate *Gate `json:"gate,omitempty"`
 
-	// currentRollout is the rollout the request is driving while its phase is Executing, and afterwards the last
-	// one it drove.
+	// currentRollout is the running restart in phase Executing, and the last rollout of the request in other phases.
 	//
 	// +optional
 	CurrentRollout *Rollout `json:"currentRollout,omitempty"`
 
-	// progress is how far the rollout has come that the request drives or waits for, if it takes long. The rollout deadline counts from
-	// its last step.
+	// progress records how far a long rollout has come, whether the request started the rollout or waits for it. The rollout deadline
+	// counts from the last step.
 	//
 	// +optional
 	Progress *Progress `json:"progress,omitempty"`
 
-	// completedAt is when the request became terminal; it is deleted a while after that (--request-ttl), a failed
-	// one not before the workload is rolled out with the change.
+	// completedAt is when the request ended. KICK deletes the request after --request-ttl. A failed request stays until the workload
+	// is rolled out with the change.
 	//
 	// +optional
 	CompletedAt *metav1.MicroTime `json:"completedAt,omitempty"`
 
-	// conditions: Ready, Reconciling, Stalled and Restarted, always present.
+	// conditions always holds Ready, Reconciling, Stalled and Restarted.
 	//
 	// +optional
 	// +listType=map
@@ -343,8 +338,8 @@ type KickRequestStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// KickRequest is the restart of one workload: made by KICK when a source the workload consumes changes, named
-// after the workload, and kept until some time after its end.
+// KickRequest is the restart of one workload, and is named after the workload. KICK creates the request when a source of the
+// workload changes, and deletes the request some time after its end.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

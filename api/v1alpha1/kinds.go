@@ -19,7 +19,7 @@ type SourceKind string
 const (
 	Secret    SourceKind = "Secret"
 	ConfigMap SourceKind = "ConfigMap"
-	// Manual stands, among the causes of a restart, for a person who asked for it.
+	// Manual marks a restart by hand among the causes of a request.
 	Manual SourceKind = "Manual"
 )
 
