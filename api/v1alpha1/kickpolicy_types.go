@@ -14,9 +14,8 @@ type KickPolicySpec struct {
 	Suspend bool `json:"suspend,omitempty"`
 
 	// dryRun shows which workloads KICK would restart, and restarts none. The request of a stale workload waits in phase
-	// WaitingForGate with reason DryRun, and continues as soon as dryRun is false. While windows are closed, the request names the
-	// schedule instead. If a policy that is neither suspended nor dry selects the same workload, that policy decides. The guard of a
-	// dry policy only warns.
+	// WaitingForGate with reason DryRun, and continues as soon as dryRun is false. If a policy that is neither suspended nor dry
+	// selects the same workload, that policy decides. The guard of a dry policy only warns.
 	//
 	// +optional
 	// +kubebuilder:default=false
