@@ -1,6 +1,6 @@
 {{/*
-Each alert has a paragraph in docs/operations.md that says what to do. Gauges that every replica reports alike are not added
-up; series are kept apart by the namespace of KICK, for the sake of clusters with two releases.
+docs/operations.md has a runbook for each alert. Every replica reports the same gauges, so the rules do not sum them.
+The rules group by KICK's namespace, because a cluster may have two releases.
 */}}
 {{- define "kick.alerts" -}}
 {{- $runbook := "https://github.com/kick-dev/kick/blob/main/docs/operations.md#" -}}
@@ -11,7 +11,7 @@ up; series are kept apart by the namespace of KICK, for the sake of clusters wit
     severity: critical
   annotations:
     summary: No replica of KICK leads, so nothing is restarted.
-    description: Changes are not lost. They are found and answered once a replica leads again.
+    description: No change is lost. The next leader catches up.
     runbook_url: {{ $runbook }}kicknoleader
 - alert: KickWebhookCertificateExpires
   expr: min by (namespace) (kick_webhook_certificate_expiry_timestamp_seconds) - time() < {{ mul (int .Values.metrics.prometheusRule.certificateDays) 86400 }}
@@ -20,7 +20,7 @@ up; series are kept apart by the namespace of KICK, for the sake of clusters wit
     severity: critical
   annotations:
     summary: "The certificate of KICK's webhooks expires in {{ `{{ $value | humanizeDuration }}` }}."
-    description: After that the API server trusts no answer of the webhooks. No policy can be written then, and restarts by hand are up to webhook.guard.failurePolicy.
+    description: After expiry the API server refuses new policies. webhook.guard.failurePolicy then decides on restarts by hand.
     runbook_url: {{ $runbook }}kickwebhookcertificateexpires
 - alert: KickLedgerWriteErrors
   expr: sum by (namespace) (increase(kick_ledger_write_errors_total[15m])) > 0
@@ -29,7 +29,7 @@ up; series are kept apart by the namespace of KICK, for the sake of clusters wit
     severity: critical
   annotations:
     summary: KICK cannot write its ledger.
-    description: Changes that are not on record are not answered until they are.
+    description: Restarts wait until KICK can record their changes. The manager's log names the error.
     runbook_url: {{ $runbook }}kickledgerwriteerrors
 - alert: KickRestartFailed
   expr: max by (namespace) (kick_requests{phase="Failed"}) > 0
@@ -37,7 +37,7 @@ up; series are kept apart by the namespace of KICK, for the sake of clusters wit
     severity: warning
   annotations:
     summary: "{{ `{{ $value }}` }} restarts by KICK have failed."
-    description: The Pods did not become ready after a restart. kubectl get kickrequests -A shows which.
+    description: New Pods did not become ready, or somebody undid the restart. kubectl get kickrequests -A shows the workloads.
     runbook_url: {{ $runbook }}kickrestartfailed
 - alert: KickRequestStalled
   expr: max by (namespace) (kick_requests_stalled) > 0
@@ -46,7 +46,7 @@ up; series are kept apart by the namespace of KICK, for the sake of clusters wit
     severity: warning
   annotations:
     summary: "{{ `{{ $value }}` }} restarts wait for somebody to act."
-    description: kubectl get kickrequests -A shows which, and why.
+    description: kubectl get kickrequests -A shows the workloads and the reasons.
     runbook_url: {{ $runbook }}kickrequeststalled
 - alert: KickRequestWaitsTooLong
   expr: max by (namespace) (kick_oldest_waiting_seconds) > {{ mul (int .Values.metrics.prometheusRule.waitingHours) 3600 }}
@@ -55,7 +55,7 @@ up; series are kept apart by the namespace of KICK, for the sake of clusters wit
     severity: warning
   annotations:
     summary: "A restart has been waiting for {{ `{{ $value | humanizeDuration }}` }}."
-    description: kubectl get kickrequests -A shows which, for what, and until when.
+    description: kubectl get kickrequests -A shows the workload, the reason and the next opening.
     runbook_url: {{ $runbook }}kickrequestwaitstoolong
 - alert: KickPolicyNotInForce
   expr: max by (namespace) (kick_policies{ready="False"}) > 0
@@ -64,7 +64,7 @@ up; series are kept apart by the namespace of KICK, for the sake of clusters wit
     severity: warning
   annotations:
     summary: "{{ `{{ $value }}` }} KickPolicies are not in force."
-    description: kubectl get kickpolicies -A shows which, and why.
+    description: kubectl get kickpolicies -A shows the policies and the reasons.
     runbook_url: {{ $runbook }}kickpolicynotinforce
 - alert: KickNotificationsNotDelivered
   expr: max by (namespace) (kick_notifications_pending) > 0
@@ -73,6 +73,6 @@ up; series are kept apart by the namespace of KICK, for the sake of clusters wit
     severity: warning
   annotations:
     summary: "{{ `{{ $value }}` }} messages of KickNotifications are not delivered."
-    description: kubectl get kicknotifications -A shows which, and why.
+    description: kubectl get kicknotifications -A shows the notifications and the reasons.
     runbook_url: {{ $runbook }}kicknotificationsnotdelivered
 {{- end -}}

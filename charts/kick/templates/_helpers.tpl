@@ -48,7 +48,7 @@ and short enough for the longest suffix below (13 characters).
 {{- end -}}
 
 {{/*
-What tells the Service of the metrics from that of the webhooks.
+Distinguishes the metrics Service from the webhook Service.
 */}}
 {{- define "kick.metricsLabel" -}}
 app.kubernetes.io/component: metrics
@@ -87,8 +87,8 @@ true
 {{- end -}}
 
 {{/*
-What makes the API server trust the webhook: cert-manager puts the CA of its certificate into the
-registration, the CA of an existing Secret stands there from the start.
+Makes the API server trust the webhook. cert-manager injects its CA into the registration.
+For an existing Secret, the chart writes the CA there itself.
 */}}
 {{- define "kick.webhookCAAnnotation" -}}
 {{- if include "kick.usesCertManager" . -}}
@@ -108,8 +108,8 @@ caBundle: {{ regexReplaceAll "\\s" . "" }}
 {{- end -}}
 
 {{/*
-With watchNamespaces the API server calls the webhooks for nothing else. KICK's own namespace is
-among them for the sake of a policy that does not belong there.
+With watchNamespaces the API server calls the webhooks only for those namespaces and KICK's own.
+KICK's own is included so that the webhook can warn about a policy there.
 */}}
 {{- define "kick.watchedOnly" -}}
 {{- if .Values.watchNamespaces -}}
@@ -185,7 +185,7 @@ the whole limit, which the runtime would reach at the moment the kernel kills th
 {{- end -}}
 
 {{/*
-The variables of the chart itself. One that extraEnv has, too, is left out: a name that comes twice cannot be applied server-side.
+The chart's own variables, except those that extraEnv sets. Server-side apply refuses duplicate names.
 */}}
 {{- define "kick.ownEnv" -}}
 - name: POD_NAMESPACE
@@ -209,7 +209,7 @@ The variables of the chart itself. One that extraEnv has, too, is left out: a na
 {{- end -}}
 
 {{/*
-What cannot work is refused here, before anything is installed.
+Refuses conflicting values before anything is installed.
 */}}
 {{- define "kick.validate" -}}
 {{- if and (gt (int .Values.replicas) 1) (not .Values.leaderElection.enabled) -}}

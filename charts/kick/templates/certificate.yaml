@@ -1,7 +1,7 @@
 {{- if include "kick.usesCertManager" . }}
 {{- if not .Values.certManager.issuerRef }}
-# The serving certificate is renewed every few weeks; what the API server trusts is this CA, which is not. So
-# a renewal concerns nobody but the Pods, and they take up the new certificate while the old one is still good.
+# The API server trusts this long-lived CA. So a renewal of the serving certificate concerns only the Pods,
+# which load the new certificate while the old one is still valid.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:

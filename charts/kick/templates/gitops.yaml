@@ -1,4 +1,4 @@
-{{- /* With watchNamespaces, what is to be read of Argo CD where its control planes are. */ -}}
+{{- /* With watchNamespaces, KICK needs a Role in the namespace of each Argo CD control plane. */ -}}
 {{- if .Values.watchNamespaces }}
 {{- range $namespace := include "kick.argoCDNamespaces" . | fromYamlArray }}
 {{- with $ }}

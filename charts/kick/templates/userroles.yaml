@@ -1,4 +1,4 @@
-{{- /* For people: what they may do with policies and requests. Ledgers are KICK's own business. */ -}}
+{{- /* Roles for people. They leave out ledgers, which are internal to KICK. */ -}}
 {{- define "kick.viewRules" -}}
 - apiGroups: [kick.dev]
   resources: [kicknotifications, kickpolicies, kickrequests]
@@ -8,7 +8,7 @@
 - apiGroups: [kick.dev]
   resources: [kicknotifications, kickpolicies]
   verbs: [create, delete, deletecollection, patch, update]
-{{- /* Whoever may write a request could override everything if no webhook asked for the right to. */}}
+{{- /* Without the webhook, a user who may write requests could ask for a restart in any name. */}}
 - apiGroups: [kick.dev]
   resources: [kickrequests]
   verbs: [{{ if .Values.webhook.enabled }}create, {{ end }}delete, deletecollection{{ if .Values.webhook.enabled }}, patch, update{{ end }}]
