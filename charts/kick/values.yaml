@@ -12,16 +12,15 @@ fullnameOverride: ""
 # Namespace to install into instead of the release's own. It has to exist.
 namespaceOverride: ""
 
-# Labels added to every object and to the Pods. Those that the chart sets itself win.
+# Labels added to every object and to the Pods. The chart's own labels win.
 commonLabels: {}
 
-# Flag --watch-namespaces: the namespaces to work in; empty means all. With a list the release holds Roles in
-# these namespaces and its own and neither ClusterRoles nor ClusterRoleBindings, and KICK makes no request
-# beyond them. The namespaces have to exist.
+# Flag --watch-namespaces: the namespaces to work in; empty means all. The namespaces have to exist. With a
+# list, KICK gets Roles in these namespaces and its own, and no cluster-wide rights.
 watchNamespaces: []
 
-# Replicas of the manager, and flag --replicas. All of them answer admission requests, one of them (the
-# leader) restarts workloads. More than one needs leaderElection.enabled.
+# Flag --replicas: the number of manager Pods. Every replica answers admission requests. Only the leader
+# restarts workloads. More than one replica needs leaderElection.enabled.
 replicas: 2
 
 # The manager's image.
@@ -47,65 +46,64 @@ serviceAccount:
 
 # Roles for the people who work with KICK.
 userRoles:
-  # Whether to create the ClusterRoles <prefix>-view and <prefix>-edit, which join the cluster's own view, edit
-  # and admin, and <prefix>-override, which has to be bound on purpose. With watchNamespaces they are Roles in
-  # each of these namespaces, which join nothing.
+  # Whether to create the ClusterRoles <prefix>-view, <prefix>-edit and <prefix>-override. The first two
+  # aggregate into the cluster's view, edit and admin. You bind the third yourself. With watchNamespaces all
+  # three are Roles in each namespace, and you bind them all.
   create: true
 
 # The custom resource definitions.
 crds:
-  # Whether the chart installs and upgrades the CRDs. They stay in the cluster when the release is uninstalled,
-  # and with them every policy and KICK's record of what it has seen. A later release of another name or
-  # namespace takes them over with Helm's --take-ownership.
+  # Whether the chart installs and upgrades the CRDs. Uninstalling leaves the CRDs, policies and ledgers in the
+  # cluster. A later release with another name or namespace needs Helm's --take-ownership.
   enabled: true
 
 # Leader election among the replicas.
 leaderElection:
-  # Flag --leader-elect. Off only with a single replica, whose Pod then ends before the next one starts.
+  # Flag --leader-elect. Turn it off only with a single replica. An upgrade then stops the old Pod before it
+  # starts the new Pod.
   enabled: true
 
-# Flag --request-ttl: how long a finished KickRequest is kept, as a Go duration; a failed one at least until
-# its workload is rolled out with the change.
+# Flag --request-ttl: how long KICK keeps a finished KickRequest, as a Go duration. A failed request stays at
+# least until its workload is rolled out with the change.
 requestTTL: 24h
 
-# Flag --workers: how many workloads and sources are worked on at the same time.
+# Flag --workers: how many workloads and sources KICK handles at the same time.
 workers: 32
 
 # Flag --max-concurrent-restarts: how many workloads of the cluster may be restarting at the same time; 0 sets
 # no limit.
 maxConcurrentRestarts: 50
 
-# Where the objects of Argo CD are. Those of Flux are found by themselves.
+# Where KICK finds Argo CD. Flux needs no settings.
 gitOps:
-  # Flag --argocd-namespaces: namespaces of the control planes of Argo CD. Empty means argocd, and none with
-  # watchNamespaces. With watchNamespaces, KICK reads the GitOps objects of these namespaces too, those of Flux
-  # among them, by a Role in each.
+  # Flag --argocd-namespaces: the namespaces of Argo CD's control planes. Empty means argocd, or none with
+  # watchNamespaces. With watchNamespaces, KICK gets a Role in each to read the objects of Argo CD and Flux.
   argoCDNamespaces: []
   # Flag --argocd-local-destinations: names and URLs under which Argo CD knows this cluster, beside in-cluster
   # and https://kubernetes.default.svc.
   argoCDLocalDestinations: []
 
-# What KickNotifications may do.
+# Permissions of KickNotifications.
 notifications:
-  # Flag --notification-hosts: where messages may go to. A host such as hooks.example.com stands for https and
-  # its usual port, *.example.com for every host below, https://hooks.example.com:8443 for another port, a port
-  # of * for any. Empty means that no message is sent.
+  # Flag --notification-hosts: the hosts that may receive messages; empty means none. hooks.example.com permits
+  # https on its usual port. *.example.com permits all subdomains. https://hooks.example.com:8443 permits
+  # another port, and the port * permits any.
   allowedHosts: []
   # Flag --notification-secrets: Secrets, as namespace/name, that KickNotifications of their namespace may use
   # without the label kick.dev/notification: "true".
   allowedSecrets: []
 
-# Traces of each answered change, for OpenTelemetry.
+# OpenTelemetry traces of restarts.
 tracing:
-  # Flag --otlp-traces-endpoint: URL of a collector that takes OTLP over gRPC, such as
-  # http://collector.observability:4317; https:// is with TLS. Empty means no traces. Headers, sampling and more
-  # are set with the environment variables of OpenTelemetry, in extraEnv.
+  # Flag --otlp-traces-endpoint: URL of a collector for OTLP over gRPC, such as
+  # http://collector.observability:4317; empty means no traces. Use https:// for TLS. Set headers and sampling
+  # with OpenTelemetry's environment variables in extraEnv.
   endpoint: ""
 
-# Limits of the client of the API server.
+# Rate limits for requests to the API server.
 kubeAPI:
-  # Flag --kube-api-qps: requests per second to the API server for each kind of object, sustained. The API
-  # server's own priorities keep others from waiting; this is a bound for accidents.
+  # Flag --kube-api-qps: sustained requests per second for each kind of object. The limit is a safety net: the
+  # API server's own priorities protect other clients.
   qps: 500
   # Flag --kube-api-burst: requests to the API server for each kind of object that may go out at once.
   burst: 1000
@@ -117,19 +115,18 @@ logging:
 
 # The metrics endpoint, served over TLS.
 metrics:
-  # Who may read the metrics, flags --metrics-auth and --metrics-bind-address. Authorized: whoever may get
-  # /metrics, which the API server is asked about for each caller. Anyone: whoever reaches the port. None:
-  # nobody. Empty means Authorized, and None with watchNamespaces, since those questions take rights in the
-  # whole cluster.
+  # Flags --metrics-auth and --metrics-bind-address: who may read the metrics. Authorized admits callers with
+  # the right to get /metrics. Anyone admits every caller. None turns the endpoint off. Empty means Authorized,
+  # or None with watchNamespaces, because checking a caller takes cluster-wide rights.
   access: ""
   # Flag --metrics-bind-address: port of the metrics endpoint in the Pod. Its Service listens on 8443.
   port: 8443
   # Service accounts that may read the metrics while access is Authorized, as a list of {name: …, namespace:
-  # …}: that of your Prometheus.
+  # …}. List the account of your Prometheus.
   readers: []
-  # Has the Prometheus Operator scrape every replica.
+  # Lets the Prometheus Operator scrape every replica.
   serviceMonitor:
-    # Whether to create a ServiceMonitor. Takes the CRDs of the Prometheus Operator.
+    # Whether to create a ServiceMonitor. Needs the CRDs of the Prometheus Operator.
     enabled: false
     # Labels of the ServiceMonitor, by which your Prometheus selects it.
     labels: {}
@@ -137,14 +134,15 @@ metrics:
     interval: ""
   # Alerts for the Prometheus Operator.
   prometheusRule:
-    # Whether to create a PrometheusRule. Takes the CRDs of the Prometheus Operator.
+    # Whether to create a PrometheusRule. Needs the CRDs of the Prometheus Operator.
     enabled: false
     # Labels of the PrometheusRule, by which your Prometheus selects it.
     labels: {}
-    # After how many hours of waiting a request is an alert: more than the longest time that your schedules are
-    # closed.
+    # Hours that a request may wait before the alert fires. Choose more than the longest time for which your
+    # schedules are closed.
     waitingHours: 72
-    # How many days before its expiry the certificate of the webhooks is an alert: less than it is renewed ahead.
+    # The alert fires this many days before the webhook certificate expires. Choose fewer days than remain at a
+    # regular renewal.
     certificateDays: 14
   # A dashboard for Grafana.
   dashboard:
@@ -163,25 +161,25 @@ health:
 
 # The admission webhooks.
 webhook:
-  # Flag --webhook: whether to register and serve them. Without, no certificate is needed, and nothing checks
-  # what the CRDs cannot: schedules, time zones, who asks for a restart. KickRequests then override nothing.
+  # Flag --webhook: whether to register and serve the webhooks. Without webhooks KICK needs no certificate. The
+  # API server then accepts invalid schedules and forged user names, and KICK ignores override in KickRequests.
   enabled: true
   # Flag --webhook-port: port of the admission webhooks in the Pod. Their Service listens on 443.
   port: 9443
   # Name of a Secret in KICK's namespace with tls.crt and tls.key, issued for <prefix>-webhook.<namespace>.svc.
-  # With it cert-manager is not needed; caBundle has to say whom to trust.
+  # The Secret replaces cert-manager and needs caBundle.
   existingSecret: ""
-  # Certificates of the CA that issued existingSecret: PEM text (as of --set-file), or the same in base64.
+  # Certificates of the CA that issued existingSecret, as PEM text (use --set-file) or as PEM in base64.
   caBundle: ""
-  # The guard keeps restarts of managed workloads to KICK. It is asked about writes of the annotation
-  # kubectl.kubernetes.io/restartedAt and about nothing else.
+  # The guard refuses restarts of managed workloads by anybody but KICK. It sees only writes of the annotation
+  # kubectl.kubernetes.io/restartedAt.
   guard:
-    # What happens to restarts by hand while no replica answers: Ignore lets them pass, Fail refuses them, also of
-    # workloads that no policy selects, since only KICK can tell. Rollbacks to an earlier date pass either way.
+    # Applies to restarts by hand while no replica answers. Ignore allows them. Fail refuses them, even for
+    # workloads that no policy selects. Rollbacks to an earlier stamp pass either way.
     failurePolicy: Ignore
-    # Namespaces in which the guard is never asked, beside kube-system, kube-node-lease and KICK's own: those of
-    # whatever KICK depends on, which somebody may have to restart to bring it back. The default has cert-manager
-    # and common network plugins.
+    # Namespaces without the guard, in addition to kube-system, kube-node-lease and KICK's own. List the
+    # namespaces of KICK's dependencies, so that you can restart them while KICK is down. The default covers
+    # cert-manager and common network plugins.
     excludedNamespaces:
       - cert-manager
       - calico-system
@@ -191,13 +189,13 @@ webhook:
       - openshift-ovn-kubernetes
     # Flag --guard-exempt-users: users who may restart managed workloads by hand.
     exemptUsers: []
-    # Flag --guard-exempt-groups: groups whose members may do so.
+    # Flag --guard-exempt-groups: groups whose members may restart managed workloads by hand.
     exemptGroups: []
 
 # How cert-manager issues the webhook's certificate.
 certManager:
-  # Issuer of your own, as {name: …, kind: …, group: …}; kind is Issuer and group cert-manager.io unless
-  # said otherwise. It has to publish its CA (ca.crt in the Secret). Empty means a CA of the release's own.
+  # Your own issuer, as {name: …, kind: …, group: …}; empty means the release's own CA. kind defaults to
+  # Issuer and group to cert-manager.io. The issuer has to write its CA to ca.crt in the Secret.
   issuerRef: {}
 
 # Requests and limits of the manager. GOMEMLIMIT is set to nine tenths of limits.memory. There is no CPU
@@ -222,25 +220,25 @@ extraVolumes: []
 # Where the manager finds the further volumes, as in a container's volumeMounts.
 extraVolumeMounts: []
 
-# How long a terminating Pod may take to finish what it is doing and to release the leader lease, in seconds.
+# Seconds that a terminating Pod gets to finish its work and release the leader's Lease.
 terminationGracePeriodSeconds: 30
 
-# What evictions leave of the Pods.
+# Limits on evictions of the Pods.
 podDisruptionBudget:
   # Whether to create a PodDisruptionBudget. It never holds up the drain of a node: one Pod may always go.
   enabled: true
-  # How many Pods may be away at the same time.
+  # How many Pods may be unavailable at the same time.
   maxUnavailable: 1
 
 # Which connections the Pods accept and make.
 networkPolicy:
-  # Whether to create a NetworkPolicy: webhooks from anywhere, since the API server has no address that is known
-  # in advance, metrics from metricsFrom, and nothing else but the node's own probes.
+  # Whether to create a NetworkPolicy. It admits the node's probes, metrics readers from metricsFrom, and
+  # webhook calls from anywhere, because the API server's address is not known in advance.
   enabled: false
   # Who may connect to the metrics port, as in a NetworkPolicy's from; empty means everybody.
   metricsFrom: []
-  # What the Pods may connect to, as in a NetworkPolicy's egress; it has to include the API server, and the
-  # collector of tracing.endpoint if there is one. Empty means everything.
+  # Destinations that the Pods may connect to, as in a NetworkPolicy's egress; empty means all. Include the API
+  # server, the collector of tracing.endpoint and the receivers of notifications.
   egress: []
 
 # Priority class of the Pods; empty means the cluster's default.
@@ -261,5 +259,5 @@ tolerations: []
 # Affinity of the Pods.
 affinity: {}
 
-# How the Pods are spread, as in a Pod; empty means over nodes where it can be done.
+# Topology spread constraints of the Pods; empty spreads the Pods over nodes where possible.
 topologySpreadConstraints: []

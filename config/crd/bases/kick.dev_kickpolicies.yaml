@@ -74,7 +74,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec is what the user asks for.
+            description: spec selects workloads and says when they may restart.
             properties:
               discovery:
                 description: discovery selects the workloads to manage and the sources
@@ -133,17 +133,17 @@ spec:
                   granularity:
                     default: Source
                     description: |-
-                      granularity says what of a source counts: with Source any change of its content, with Key only changes of the keys
-                      that the workload consumes: those named by secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of
-                      its mounts. envFrom and volumes mounted as a whole consume every key, as does a source of more than 256 keys.
+                      granularity says which changes of a source count. With Source, any change of content counts. With Key, only the keys that the
+                      workload consumes count. A workload names keys by secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of a
+                      mount. envFrom and a volume mounted as a whole consume every key. A source of more than 256 keys always counts as a whole.
                     enum:
                     - Source
                     - Key
                     type: string
                   workloadSelector:
                     description: |-
-                      workloadSelector selects Deployments, StatefulSets and DaemonSets by their own labels (not those of their
-                      Pods). The empty selector {} selects every one of them in the namespace, so it has to be written out.
+                      workloadSelector selects Deployments, StatefulSets and DaemonSets by their own labels, not by the labels of their Pods. Write {}
+                      to select every workload of the namespace.
 
                       Example: {matchLabels: {app: web}}
                     properties:
@@ -196,10 +196,9 @@ spec:
               dryRun:
                 default: false
                 description: |-
-                  dryRun judges every change and says what would be restarted, but restarts nothing: the request of a stale workload
-                  waits, in phase WaitingForGate with reason DryRun, and goes on as soon as dryRun is false. While windows are closed,
-                  requests say that instead. Where another policy that is neither suspended nor dry selects the same workload, that one
-                  decides. The guard of a dry policy only warns.
+                  dryRun shows which workloads KICK would restart, and restarts none. The request of a stale workload waits in phase
+                  WaitingForGate with reason DryRun, and continues as soon as dryRun is false. If a policy that is neither suspended nor dry
+                  selects the same workload, that policy decides. The guard of a dry policy only warns.
                 type: boolean
               gitOps:
                 default: {}
@@ -209,8 +208,8 @@ spec:
                   provider:
                     default: None
                     description: |-
-                      provider is the tool that deploys the workloads. With ArgoCD or Flux each workload has to belong to exactly one
-                      object of that tool, and with Auto to exactly one object of either; a workload of none waits. None asks nobody.
+                      provider is the tool that deploys the workloads. With ArgoCD or Flux, each workload has to belong to exactly one object of that
+                      tool. Auto accepts either tool. A workload without such an owner waits. None turns the check off.
                     enum:
                     - None
                     - Auto
@@ -220,17 +219,17 @@ spec:
                   requireReconciled:
                     default: true
                     description: |-
-                      requireReconciled makes restarts wait until the owner is in sync. With false only its freeze windows, the sync
-                      windows of its Argo CD project, hold restarts back.
+                      requireReconciled makes restarts wait until the owner is in sync. With false, KICK ignores the sync state. The sync windows of
+                      an Argo CD project still apply.
                     type: boolean
                 type: object
               guard:
                 default: Enforce
                 description: |-
-                  guard says what happens when somebody other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the
-                  Pod template of a workload the policy selects: Enforce refuses the write and tells how to ask KICK for a restart,
-                  Warn lets it pass with that text as a warning, Off lets it pass. Removing the annotation and going back to a value
-                  that one of the workload's revisions carries (kubectl rollout undo) passes. In YAML, "Off" needs its quotes.
+                  guard applies when somebody other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the Pod template of a
+                  selected workload. Enforce refuses the write and explains how to ask KICK for a restart. Warn allows the write with a warning.
+                  Off allows the write. Every mode allows removing the annotation, and returning to the value of an existing revision (kubectl
+                  rollout undo). In YAML, "Off" needs its quotes.
                 enum:
                 - Enforce
                 - Warn
@@ -238,12 +237,12 @@ spec:
                 type: string
               restart:
                 default: {}
-                description: restart says how gently restarts are made.
+                description: restart sets the pace of restarts.
                 properties:
                   maxConcurrent:
                     description: |-
-                      maxConcurrent is how many workloads of the policy may be restarting at the same time: stamped, and their rollout
-                      not complete. Without it only the limit of the whole cluster (--max-concurrent-restarts) counts.
+                      maxConcurrent is how many workloads of the policy may restart at the same time. A restart counts from its stamp until its
+                      rollout is complete. By default only the limit of the whole cluster applies (--max-concurrent-restarts).
 
                       Example: 5
                     format: int32
@@ -253,7 +252,7 @@ spec:
                   maxQuiet:
                     default: 60s
                     description: |-
-                      maxQuiet bounds the wait for quiet, counted from the first change.
+                      maxQuiet caps the wait for a quiet period. It counts from the first change.
 
                       Example: 5m
                     maxLength: 32
@@ -279,9 +278,8 @@ spec:
                   quietPeriod:
                     default: 5s
                     description: |-
-                      quietPeriod is how long no change may have come before a workload is restarted, so that changes that belong
-                      together lead to one restart. 0s acts at once: new Pods may then start before their kubelet has heard of the change, and
-                      run with the old content.
+                      quietPeriod is how long KICK waits after the last change, so that related changes lead to one restart. With 0s KICK acts at
+                      once. New Pods may then start before their kubelet has seen the change, and run with the old content.
 
                       Example: 30s
                     maxLength: 32
@@ -293,8 +291,9 @@ spec:
                   rolloutDeadline:
                     default: 15m
                     description: |-
-                      rolloutDeadline is for how long a rollout may come no further: no Pod more is replaced or available. After that one that
-                      KICK did not start no longer holds a restart back, and KICK's own counts as failed. While it comes further it may take any time.
+                      rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After
+                      the deadline KICK's own restart fails, and somebody else's rollout no longer holds a restart back. A rollout that makes progress
+                      may take any time.
 
                       Example: 1h
                     maxLength: 32
@@ -346,9 +345,8 @@ spec:
                         timeZone:
                           default: UTC
                           description: |-
-                            timeZone is the IANA time zone on whose clocks cron is read. The default is UTC, whatever zone KICK runs in. A
-                            start that is skipped when clocks go forward happens when the skipped time ends; one that is repeated when they
-                            go back happens twice.
+                            timeZone is the IANA time zone of cron. The default is UTC, whatever zone KICK runs in. If the clocks skip a start, the window
+                            begins at the end of the gap. If the clocks repeat a start, the window begins twice.
 
                             Example: Europe/Berlin
                           maxLength: 64
@@ -365,8 +363,8 @@ spec:
               suspend:
                 default: false
                 description: |-
-                  suspend holds back every restart this policy would allow. Changes are still observed; the requests wait, in
-                  phase WaitingForGate with reason PolicySuspended, and go on as soon as suspend is false again.
+                  suspend holds back every restart of this policy. KICK still records changes. Requests wait in phase WaitingForGate with reason
+                  PolicySuspended, and continue as soon as suspend is false.
                 type: boolean
             required:
             - discovery
@@ -375,8 +373,8 @@ spec:
             description: status is written by KICK alone.
             properties:
               conditions:
-                description: 'conditions: Ready, Reconciling, Stalled and ScopeExclusive,
-                  always present, with the reasons of this API group.'
+                description: conditions always holds Ready, Reconciling, Stalled and
+                  ScopeExclusive.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -437,24 +435,24 @@ spec:
                 x-kubernetes-list-type: map
               matchedWorkloads:
                 description: |-
-                  matchedWorkloads is the number of workloads the policy selects. It is sampled: written when the policy is
-                  reconciled and at most once a minute, so it may lag behind the cluster.
+                  matchedWorkloads is the number of workloads that the policy selects. KICK samples the number at most once a minute, so it may
+                  lag behind the cluster.
                 format: int32
                 type: integer
               nextOpenings:
                 description: |-
-                  nextOpenings are the next times at which the schedule permits restarts, so that you can see what its windows mean. The present
-                  one is not listed. Absent for a schedule that is always open or never.
+                  nextOpenings lists the next periods in which the schedule permits restarts, without the present period. It is absent if the
+                  schedule is always open or never opens.
                 items:
-                  description: Opening is a time at which a schedule permits restarts.
+                  description: Opening is a period in which a schedule permits restarts.
                   properties:
                     from:
-                      description: from is the first instant of it, RFC 3339 in the
-                        time zone of the window that decides it.
+                      description: from is the start of the period, as RFC 3339 in
+                        the time zone of the deciding window.
                       type: string
                     until:
-                      description: until is the first instant after it. Absent if
-                        it does not end within a year.
+                      description: until is the first instant after the period. It
+                        is absent if the period does not end within a year.
                       type: string
                   required:
                   - from

@@ -32,8 +32,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          KickLedger holds the records of the sources of one namespace. Ledgers live in KICK's own namespace and are
-          not meant to be edited: removing one makes KICK take its sources anew, without restarting anything that is fresh.
+          KickLedger holds the records of the sources of one namespace. Ledgers live in KICK's own namespace. Do not edit them. If a
+          ledger is deleted, KICK records its sources again and restarts no fresh workload.
         properties:
           apiVersion:
             description: |-

@@ -44,8 +44,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          KickNotification sends a message when a restart in its namespace waits too long, succeeds or fails. It is sent at least
-          once, with an id that stays the same however often it is sent.
+          KickNotification sends a message when a restart in its namespace waits too long, succeeds or fails. KICK sends each message at
+          least once. A repeated message keeps its id.
         properties:
           apiVersion:
             description: |-
@@ -65,13 +65,13 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec says what is told, and where to.
+            description: spec selects the events to report and names the receiver.
             properties:
               events:
-                description: events to tell about the requests of the namespace.
+                description: events lists the events to report, for all requests of
+                  the namespace.
                 items:
-                  description: NotificationEvent is something that a KickNotification
-                    tells.
+                  description: NotificationEvent is an occasion for a message.
                   enum:
                   - WaitingTooLong
                   - Succeeded
@@ -91,9 +91,9 @@ spec:
                 type: string
               secretRef:
                 description: |-
-                  secretRef names the Secret, in the same namespace, with where to send: the key url, and optionally the key headers with
-                  one "Name: value" in each line. It must have the label kick.dev/notification: "true", or be permitted by whoever runs
-                  KICK. The host has to be permitted by whoever runs KICK, too.
+                  secretRef names a Secret in the same namespace. Its key url holds the address of the receiver. Its optional key headers holds
+                  one "Name: value" per line. The Secret needs the label kick.dev/notification: "true", unless KICK's administrator permits it
+                  otherwise. The administrator also has to permit the host.
                 properties:
                   name:
                     description: name of the Secret.
@@ -106,7 +106,7 @@ spec:
               waitingThreshold:
                 default: 1h
                 description: |-
-                  waitingThreshold is after what time an open request has waited too long, at least 1m.
+                  waitingThreshold is how long a request may be open before KICK reports WaitingTooLong. The minimum is 1m.
 
                   Example: 30m
                 maxLength: 32
@@ -123,8 +123,8 @@ spec:
             description: status is written by KICK alone.
             properties:
               conditions:
-                description: 'conditions: Ready, Reconciling and Stalled, always present.
-                  Nothing of the Secret is in them.'
+                description: conditions always holds Ready, Reconciling and Stalled.
+                  They show no content of the Secret.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -189,8 +189,8 @@ spec:
                 format: int64
                 type: integer
               pause:
-                description: 'pause is what the receiver has asked for: nothing is
-                  sent to it meanwhile. Absent while it asks for nothing.'
+                description: pause is set while the receiver has asked KICK to send
+                  nothing.
                 properties:
                   secretVersion:
                     description: |-
@@ -199,8 +199,8 @@ spec:
                     type: string
                   until:
                     description: |-
-                      until is when the next message is sent. Without it the receiver is gone, and nothing is sent until the notification or what
-                      its Secret says changes.
+                      until is when KICK sends the next message. It is absent if the receiver is gone. KICK then sends nothing until the notification
+                      or the content of its Secret changes.
                     format: date-time
                     type: string
                 required:

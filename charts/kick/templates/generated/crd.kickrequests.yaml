@@ -69,8 +69,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          KickRequest is the restart of one workload: made by KICK when a source the workload consumes changes, named
-          after the workload, and kept until some time after its end.
+          KickRequest is the restart of one workload, and is named after the workload. KICK creates the request when a source of the
+          workload changes, and deletes the request some time after its end.
         properties:
           apiVersion:
             description: |-
@@ -94,24 +94,23 @@ spec:
             properties:
               manual:
                 description: |-
-                  manual asks for a restart now, as if a source had changed: it is the one part that people write. Quiet period and
-                  minimum interval do not hold it back; windows and GitOps do, unless override is set.
+                  manual asks for a restart by hand, as if a source had changed. The restart skips the quiet period and the minimum interval. It
+                  waits for windows and GitOps checks, unless override is set.
                 properties:
                   override:
                     description: |-
-                      override lets the restart pass closed windows and GitOps checks. It takes the right to override kickrequests, and is
-                      ignored where KICK runs without the webhook that checks it. A suspended or dry policy, a missing source and the limits
-                      on concurrent restarts still hold.
+                      override lets the restart pass closed windows and GitOps checks. The user needs the verb override on kickrequests. KICK ignores
+                      the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
+                      concurrent restarts still apply.
                     type: boolean
                   reason:
-                    description: reason says why, for those who look at the restart
-                      later.
+                    description: reason explains the restart to later readers.
                     maxLength: 1024
                     type: string
                   requestedAt:
                     description: |-
-                      requestedAt is when the restart was asked for, with six digits of fraction, at most five minutes from now. Pods that
-                      started later need none; a later instant asks again.
+                      requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
+                      that started later need no restart. Set a later time to ask again.
 
                       Example: 2026-08-06T08:20:00.000000Z
                     format: date-time
@@ -119,8 +118,8 @@ spec:
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                     type: string
                   requestedBy:
-                    description: 'requestedBy is the user name of who asks: nobody
-                      asks in the name of another.'
+                    description: requestedBy is the name of the user who asks. The
+                      webhook refuses any other name.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -171,8 +170,8 @@ spec:
                 description: causes lists the changes the request is about, newest
                   first, at most 16.
                 items:
-                  description: SourceChange is the last relevant change of one source,
-                    as far as the workload is concerned.
+                  description: SourceChange is the last change of one source that
+                    concerns the workload.
                   properties:
                     changedAt:
                       description: changedAt is when the content changed, on the API
@@ -180,8 +179,8 @@ spec:
                       format: date-time
                       type: string
                     keys:
-                      description: keys that the workload consumes and that changed,
-                        where the policy asks for granularity Key, at most 16.
+                      description: keys lists up to 16 changed keys that the workload
+                        consumes. It is set only with granularity Key.
                       items:
                         type: string
                       maxItems: 16
@@ -197,7 +196,7 @@ spec:
                       type: string
                     name:
                       description: name of the source, in the request's namespace.
-                        For a manual restart, who asked for it.
+                        For a restart by hand, the name of the user.
                       type: string
                   required:
                   - changedAt
@@ -216,13 +215,13 @@ spec:
                 type: integer
               completedAt:
                 description: |-
-                  completedAt is when the request became terminal; it is deleted a while after that (--request-ttl), a failed
-                  one not before the workload is rolled out with the change.
+                  completedAt is when the request ended. KICK deletes the request after --request-ttl. A failed request stays until the workload
+                  is rolled out with the change.
                 format: date-time
                 type: string
               conditions:
-                description: 'conditions: Ready, Reconciling, Stalled and Restarted,
-                  always present.'
+                description: conditions always holds Ready, Reconciling, Stalled and
+                  Restarted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -282,9 +281,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               currentRollout:
-                description: |-
-                  currentRollout is the rollout the request is driving while its phase is Executing, and afterwards the last
-                  one it drove.
+                description: currentRollout is the running restart in phase Executing,
+                  and the last rollout of the request in other phases.
                 properties:
                   attempts:
                     description: attempts counts how often the stamp was issued again
@@ -292,12 +290,12 @@ spec:
                     format: int32
                     type: integer
                   covers:
-                    description: |-
-                      covers lists the change times the decision had seen: Pods of this rollout carry at least this content. The
-                      newest 256 are kept.
+                    description: covers lists the newest 256 changes that KICK knew
+                      when it decided. The Pods of this rollout carry at least this
+                      content.
                     items:
-                      description: SourceChange is the last relevant change of one
-                        source, as far as the workload is concerned.
+                      description: SourceChange is the last change of one source that
+                        concerns the workload.
                       properties:
                         changedAt:
                           description: changedAt is when the content changed, on the
@@ -305,8 +303,8 @@ spec:
                           format: date-time
                           type: string
                         keys:
-                          description: keys that the workload consumes and that changed,
-                            where the policy asks for granularity Key, at most 16.
+                          description: keys lists up to 16 changed keys that the workload
+                            consumes. It is set only with granularity Key.
                           items:
                             type: string
                           maxItems: 16
@@ -322,7 +320,7 @@ spec:
                           type: string
                         name:
                           description: name of the source, in the request's namespace.
-                            For a manual restart, who asked for it.
+                            For a restart by hand, the name of the user.
                           type: string
                       required:
                       - changedAt
@@ -336,23 +334,23 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   coversThrough:
-                    description: coversThrough covers, for the sources that covers
-                      has no room for, all changes up to this time.
+                    description: coversThrough applies to the sources that do not
+                      fit into covers. The rollout covers their changes up to this
+                      time.
                     format: date-time
                     type: string
                   issued:
-                    description: |-
-                      issued is true once the stamp was seen on the Pod template. A stamp that is missing after that was removed by
-                      somebody.
+                    description: issued is true once KICK has seen the stamp on the
+                      Pod template. If the stamp is missing later, somebody removed
+                      it.
                     type: boolean
                   manual:
-                    description: manual is true where this restart is one that spec.manual
-                      asks for.
+                    description: manual is true if spec.manual asked for this restart.
                     type: boolean
                   replacedAt:
                     description: |-
-                      replacedAt is when the new Pods had all taken over while old ones were still shutting down. The restart no longer counts
-                      against the limits on concurrent restarts then. Empty where no old Pod took long.
+                      replacedAt is when all new Pods had taken over while old Pods were still shutting down. From then on the restart does not count
+                      against the limits on concurrent restarts. The field is absent if the old Pods ended promptly.
                     format: date-time
                     type: string
                   revision:
@@ -377,8 +375,8 @@ spec:
                     type: integer
                   waitedFor:
                     description: |-
-                      waitedFor is the reason for which this restart was held back last, such as OutsideSchedule. Empty if it waited for no more
-                      than the quiet period.
+                      waitedFor is the last reason that held this restart back, such as OutsideSchedule. It is empty if the restart waited only for
+                      the quiet period.
                     type: string
                 required:
                 - startedAt
@@ -389,7 +387,7 @@ spec:
                   WaitingForApplicationSync.
                 properties:
                   message:
-                    description: message says in words what is waited for.
+                    description: message explains the wait.
                     type: string
                   reason:
                     description: reason is the first check that blocks, also shown
@@ -414,8 +412,8 @@ spec:
                 format: int64
                 type: integer
               owner:
-                description: owner is the GitOps object that deploys the workload,
-                  where a policy asks for one and it is known.
+                description: owner is the GitOps object that deploys the workload.
+                  It is set if a policy names a provider and KICK has found the object.
                 properties:
                   kind:
                     description: 'kind of the object: Application, Kustomization or
@@ -446,9 +444,8 @@ spec:
                 - provider
                 type: object
               phase:
-                description: |-
-                  phase is the state of the request. Succeeded, NoLongerRequired and Failed are terminal; a terminal request
-                  is opened again by a change it does not cover.
+                description: phase is the state of the request. Succeeded, NoLongerRequired
+                  and Failed are terminal. A new change reopens a terminal request.
                 enum:
                 - Pending
                 - WaitingForGate
@@ -462,21 +459,22 @@ spec:
                 type: string
               progress:
                 description: |-
-                  progress is how far the rollout has come that the request drives or waits for, if it takes long. The rollout deadline counts from
-                  its last step.
+                  progress records how far a long rollout has come, whether the request started the rollout or waits for it. The rollout deadline
+                  counts from the last step.
                 properties:
                   available:
-                    description: available is how many of them were available at most.
+                    description: available is the highest number of available Pods
+                      of the revision so far.
                     format: int32
                     type: integer
                   madeAt:
-                    description: madeAt is when the rollout last came further, to
-                      a quarter of the rollout deadline.
+                    description: madeAt is when the rollout last made progress, accurate
+                      to a quarter of the rollout deadline.
                     format: date-time
                     type: string
                   replaced:
-                    description: replaced is how many Pods of that revision there
-                      were at most.
+                    description: replaced is the highest number of Pods of the revision
+                      so far.
                     format: int32
                     type: integer
                   revision:
