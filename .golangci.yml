@@ -74,6 +74,29 @@ linters:
           - {pkg: github.com/kick-dev/kick/controllers, desc: "internal/cluster serves the controllers, it does not know them"}
           - {pkg: github.com/kick-dev/kick/webhooks, desc: "internal/cluster serves the webhooks, it does not know them"}
           - {pkg: github.com/kick-dev/kick/internal/report, desc: "internal/cluster returns what happened; its callers report it"}
+        queue:
+          files:
+          - "**/controllers/queue/*.go"
+          list-mode: lax
+          deny:
+          - {pkg: github.com/kick-dev/kick/controllers, desc: "the queue knows no controller"}
+        changes:
+          files:
+          - "**/controllers/changes/*.go"
+          list-mode: lax
+          allow:
+          - github.com/kick-dev/kick/controllers/queue
+          - github.com/kick-dev/kick/controllers/restarts
+          deny:
+          - {pkg: github.com/kick-dev/kick/controllers, desc: "changes uses only restarts and the queue"}
+        other-controllers:
+          files:
+          - "**/controllers/{restarts,policies,notifications}/*.go"
+          list-mode: lax
+          allow:
+          - github.com/kick-dev/kick/controllers/queue
+          deny:
+          - {pkg: github.com/kick-dev/kick/controllers, desc: "this controller uses only the queue"}
         kubectl:
           files:
           - "**/internal/kubectl/**/*.go"

@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -15,19 +17,19 @@ import (
 const censusPatience = 5 * time.Second
 
 // census counts requests and policies in the cache.
-func (s *shell) census() (report.Census, error) {
+func census(cache client.Reader, store *ledger.Store, now time.Time) (report.Census, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), censusPatience)
 	defer cancel()
 	var requests v1alpha1.KickRequestList
-	if err := s.client.List(ctx, &requests); err != nil {
+	if err := cache.List(ctx, &requests); err != nil {
 		return report.Census{}, fmt.Errorf("list the requests: %w", err)
 	}
 	var policies v1alpha1.KickPolicyList
-	if err := s.client.List(ctx, &policies); err != nil {
+	if err := cache.List(ctx, &policies); err != nil {
 		return report.Census{}, fmt.Errorf("list the policies: %w", err)
 	}
-	counted := count(requests.Items, policies.Items, s.options.Clock.Now())
-	counted.LedgerRecords = s.ledger.Size()
+	counted := count(requests.Items, policies.Items, now)
+	counted.LedgerRecords = store.Size()
 	return counted, nil
 }
 

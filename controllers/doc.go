@@ -1,3 +1,16 @@
-// Package controllers connects the core to the cluster: three reconcilers that gather facts, ask the core for one
-// decision, store it and act on it. They take no decision of their own.
+// Package controllers connects the core to the cluster. Each folder below holds one controller. A controller gathers facts, asks
+// the core for a decision, stores the decision and acts on it.
+//
+// The way from a change to its stamp:
+//
+//  1. A watch sees a new version of a Secret or ConfigMap and queues the source (changes/watches.go).
+//  2. The source is read, and new content goes into the ledger as a pending change (changes/controller.go).
+//  3. Each consumer gets its KickRequest; then the change is no longer pending (restarts/requests.go).
+//  4. The workload's key enters a queue, which hands a key to one worker at a time (queue/loop.go).
+//  5. The worker begins a pass with the workload, its request and the notes of the last pass (restarts/controller.go).
+//  6. The pass gathers facts: from caches first, from the API server on demand (internal/cluster/facts/gathering.go).
+//  7. request.Next judges the Pods, asks the gate and returns the next status (internal/core/request).
+//  8. The pass stores that status. The write fails if another replica wrote first.
+//  9. Only then the stamp goes onto the Pod template that was judged (internal/cluster/workload/stamp.go).
+//  10. Each step of the rollout queues the key again, until the request ends.
 package controllers

@@ -7,10 +7,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
 func TestStampsThatWereRefusedAreWrittenWithinTheLimit(t *testing.T) {
@@ -18,20 +16,15 @@ func TestStampsThatWereRefusedAreWrittenWithinTheLimit(t *testing.T) {
 	s := newShop(t, 1, all...)
 	s.change()
 	s.pass(time.Minute)
-	s.refuse = func(what, _ string) error {
-		if what == toStamp {
-			return errForbidden
-		}
-		return nil
-	}
+	s.refuse = each(toStamp, errForbidden)
 	for _, name := range all {
 		s.decide(name)
 		if got := s.decide(name); got != v1alpha1.ReasonRestartDenied {
 			t.Fatalf("%s: %s", name, got)
 		}
 	}
-	s.refuse = func(string, string) error { return nil }
-	s.pass(2 * denialPause)
+	s.refuse = nothing
+	s.pass(2 * time.Minute)
 	for _, name := range all {
 		s.decide(name)
 	}
@@ -41,10 +34,10 @@ func TestStampsThatWereRefusedAreWrittenWithinTheLimit(t *testing.T) {
 }
 
 // Where KICK lacks a right the workloads wait, and hold up no other.
-func TestAWorkloadThatCannotBeDecidedAboutHoldsUpNoOther(t *testing.T) {
+func TestAWorkloadWhosePassesFailHoldsUpNoOther(t *testing.T) {
 	for name, tc := range map[string]struct {
 		refused string
-		before  []string // are decided about while all is permitted
+		before  []string // get a pass while all is permitted
 	}{
 		"its status cannot be written":             {toRecord, nil},
 		"its Pods cannot be listed when it is due": {toListPods, []string{"first", "lost", "next"}},
@@ -64,9 +57,7 @@ func TestAWorkloadThatCannotBeDecidedAboutHoldsUpNoOther(t *testing.T) {
 			}
 			if slices.Contains(tc.before, "first") {
 				gone := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "first"}}
-				if err := s.client.Delete(t.Context(), gone); err != nil {
-					t.Fatal(err)
-				}
+				s.must(s.client.Delete(t.Context(), gone))
 				if err := s.try("first"); err != nil { // Its slot is free.
 					t.Fatal(err)
 				}
@@ -77,7 +68,7 @@ func TestAWorkloadThatCannotBeDecidedAboutHoldsUpNoOther(t *testing.T) {
 				s.decide("next")
 			}
 			if !failed {
-				t.Fatal("it could be decided about")
+				t.Fatal("no pass failed")
 			}
 			if len(s.stamped("next")) == 0 {
 				t.Errorf("it waits because of %s", s.decide("next"))
@@ -89,41 +80,52 @@ func TestAWorkloadThatCannotBeDecidedAboutHoldsUpNoOther(t *testing.T) {
 // A workload leaves a policy while it restarts, by its labels. The limit of that policy then has room for the next one, at once.
 func TestARestartThatLeavesAPolicyMakesRoomUnderIt(t *testing.T) {
 	s := newShop(t, 0, "first", "next")
-	limited := &v1alpha1.KickPolicy{}
-	if err := s.client.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "all"}, limited); err != nil {
-		t.Fatal(err)
-	}
+	limited := get(s, "all", &v1alpha1.KickPolicy{})
 	limited.Spec.Restart.MaxConcurrent = new(int32(1))
 	limited.Spec.Discovery.WorkloadSelector.MatchExpressions = []metav1.LabelSelectorRequirement{
 		{Key: "canary", Operator: metav1.LabelSelectorOpDoesNotExist},
 	}
-	if err := s.client.Update(t.Context(), limited); err != nil {
-		t.Fatal(err)
-	}
+	s.must(s.client.Update(t.Context(), limited))
 	s.change()
 	s.pass(time.Minute)
 	s.decide("first")
 	if got := s.decide("next"); got != v1alpha1.ReasonConcurrencyLimit {
 		t.Fatalf("the next one: %s", got)
 	}
-	var woken []workload.Key
-	s.reconciler.slots.wake = func(keys ...workload.Key) { woken = append(woken, keys...) }
+	woken := queueOf(s, s.Restarts)
 	first := s.deployment("first")
 	first.Labels = map[string]string{"canary": "true"}
-	if err := s.client.Update(t.Context(), first); err != nil {
-		t.Fatal(err)
-	}
+	s.must(s.client.Update(t.Context(), first))
 	first.Status.UpdatedReplicas = 0
-	if err := s.client.Status().Update(t.Context(), first); err != nil {
-		t.Fatal(err)
-	}
+	s.must(s.client.Status().Update(t.Context(), first))
 	if got := s.decide("first"); got != v1alpha1.ReasonRollingOut {
 		t.Fatalf("the first one: %s", got)
 	}
-	if len(woken) != 1 || woken[0].Name != "next" {
-		t.Fatalf("%v are looked at, want the next one", woken)
+	if woken.Len() != 1 {
+		t.Fatalf("%d workloads are queued, want the next one", woken.Len())
 	}
 	if s.decide("next"); len(s.stamped("next")) == 0 {
 		t.Error("the next one waits on")
+	}
+}
+
+func TestASlotIsPassedOnOnlyAfterTheEndOfItsRestartIsStored(t *testing.T) {
+	s := newShop(t, 1, "first", "next")
+	s.change()
+	s.pass(time.Minute)
+	s.decide("first")
+	s.rollOut("first")
+	s.pass(10 * time.Second)
+	s.refuse = each(toRecord, errForbidden)
+	if s.try("first") == nil {
+		t.Fatal("the end was stored")
+	}
+	s.refuse = nothing
+	if got := s.decide("next"); got != v1alpha1.ReasonConcurrencyLimit {
+		t.Errorf("while the first request still shows its restart: %s", got)
+	}
+	s.decide("first")
+	if got := s.decide("next"); got != v1alpha1.ReasonStamping {
+		t.Errorf("after the first request has ended: %s", got)
 	}
 }

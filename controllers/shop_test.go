@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
+	"k8s.io/client-go/util/workqueue"
 	testingclock "k8s.io/utils/clock/testing"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,42 +26,51 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/facts"
-	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/report"
 )
 
-// shop is a namespace with Deployments that consume one Secret, for what the API server refuses or does not answer.
+// shop is a namespace with Deployments that consume one Secret, on an API server that refuses calls and loses answers.
 type shop struct {
+	*Controllers
 	t     *testing.T
-	clock *testingclock.FakePassiveClock
-	// refuse is asked about each stamp, each status and each list of Pods, by what is done and the name of the Deployment.
-	refuse     func(what, name string) error
-	client     client.WithWatch
-	reconciler *kickRequestReconciler
-	recorder   *events.FakeRecorder
-	registry   *prometheus.Registry
+	clock *testingclock.FakeClock
+	// refuse is asked before each call of KICK, and lose after it. Both get the call and the name of the Deployment or Secret.
+	refuse, lose func(call, name string) error
+	// calls counts the calls of KICK.
+	calls map[string]int
+	// client is the test's own. Its calls are neither counted nor refused.
+	client   client.WithWatch
+	recorder *events.FakeRecorder
+	registry *prometheus.Registry
 }
 
-// What a shop may refuse.
+// The calls that a shop knows.
 const (
-	toStamp    = "stamp"
-	toRecord   = "record"
-	toListPods = "list Pods"
+	toStamp         = "stamp"
+	toRecord        = "record"
+	toListPods      = "list Pods"
+	toListWorkloads = "list workloads"
+	toRead          = "read a Secret"
 )
+
+var db = secretKey("db")
+
+func secretKey(name string) source.Key {
+	return source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: name}}
+}
 
 var shopOpens = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
 func newShop(t *testing.T, limit int, names ...string) *shop {
 	t.Helper()
-	s := &shop{t: t, clock: testingclock.NewFakePassiveClock(shopOpens.Add(time.Hour))}
-	s.refuse = func(string, string) error { return nil }
+	s := &shop{t: t, clock: testingclock.NewFakeClock(shopOpens.Add(time.Hour)), calls: map[string]int{}}
+	s.refuse, s.lose = nothing, nothing
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, appsv1.AddToScheme, v1alpha1.AddToScheme} {
 		if err := add(scheme); err != nil {
@@ -74,37 +85,7 @@ func newShop(t *testing.T, limit int, names ...string) *shop {
 		objects = append(objects, consumerWithPod(name)...)
 	}
 	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.KickRequest{}, &v1alpha1.KickPolicy{}).
-		WithInterceptorFuncs(interceptor.Funcs{
-			Patch: func(ctx context.Context, c client.WithWatch, object client.Object, patch client.Patch, options ...client.PatchOption) error {
-				if _, ok := object.(*appsv1.Deployment); ok {
-					if err := s.refuse(toStamp, object.GetName()); err != nil {
-						return err
-					}
-				}
-				return c.Patch(ctx, object, patch, options...)
-			},
-			SubResourceUpdate: func(
-				ctx context.Context, c client.Client, resource string, object client.Object, options ...client.SubResourceUpdateOption,
-			) error {
-				if of, ok := object.(*v1alpha1.KickRequest); ok {
-					if err := s.refuse(toRecord, of.Spec.TargetRef.Name); err != nil {
-						return err
-					}
-				}
-				return c.SubResource(resource).Update(ctx, object, options...)
-			},
-			List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
-				if _, ok := list.(*corev1.PodList); ok {
-					asked := (&client.ListOptions{}).ApplyOptions(options)
-					if name, of := asked.LabelSelector.RequiresExactMatch("app"); of {
-						if err := s.refuse(toListPods, name); err != nil {
-							return err
-						}
-					}
-				}
-				return c.List(ctx, list, options...)
-			},
-		})
+		WithReturnManagedFields()
 	for _, object := range workload.Objects() {
 		builder = builder.WithIndex(object, workload.ReferenceIndex, workload.References)
 	}
@@ -113,47 +94,70 @@ func newShop(t *testing.T, limit int, names ...string) *shop {
 	return s
 }
 
-// lead has a process that remembers nothing take over.
+func nothing(string, string) error { return nil }
+
+// each makes one kind of call fail.
+func each(failing string, err error) func(string, string) error {
+	return func(call, _ string) error {
+		if call == failing {
+			return err
+		}
+		return nil
+	}
+}
+
+func (s *shop) call(call, name string, do func() error) error {
+	s.calls[call]++
+	if err := s.refuse(call, name); err != nil {
+		return err
+	}
+	return cmp.Or(do(), s.lose(call, name))
+}
+
+// lead has a process take over that remembers nothing.
 func (s *shop) lead(limit int) {
 	s.t.Helper()
-	s.registry = prometheus.NewRegistry()
-	registered, err := report.NewMetrics(s.registry)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	c := s.client
-	workloads := &workload.Client{Cache: c, Live: c, Writer: c}
-	store := ledger.NewStore(c, c, "kick-system")
-	sources := &source.Reader{Cache: c, Live: c}
-	clock := servertime.New(s.clock)
-	scopes := &facts.Scopes{Cache: c, Workloads: workloads, Sources: sources, Records: store, Reserved: "kick-system"}
-	wakeup := &waker[workload.Key]{}
-	slots, rush, requests := newSlots(limit, wakeup.wake), newRush(wakeup.wake), newRequests(c, workloads)
-	s.recorder = events.NewFakeRecorder(100)
-	s.reconciler = &kickRequestReconciler{
-		scopes: scopes, workloads: workloads, ledger: store, requests: requests, clock: clock,
-		settings: request.Settings{TTL: time.Hour, RolloutDeadline: 15 * time.Minute},
-		events:   &report.Events{Recorder: s.recorder}, metrics: registered,
-		gatherer: &facts.Gatherer{Scopes: scopes, Revisions: facts.NewRevisions(), Room: slots.take, Moves: facts.NewMoves(s.clock), Now: clock.Now, Since: clock.Now()},
-		attempts: newAttempts(), judged: newJudged(), slots: slots, rush: rush, deciding: newDeciding(),
-	}
+	c := interceptor.NewClient(s.client, interceptor.Funcs{
+		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+			do := func() error { return c.Get(ctx, key, object, options...) }
+			if _, secret := object.(*corev1.Secret); secret && key.Namespace == "shop" {
+				return s.call(toRead, key.Name, do)
+			}
+			return do()
+		},
+		Patch: func(ctx context.Context, c client.WithWatch, object client.Object, patch client.Patch, options ...client.PatchOption) error {
+			return s.call(toStamp, object.GetName(), func() error { return c.Patch(ctx, object, patch, options...) })
+		},
+		SubResourceUpdate: func(ctx context.Context, c client.Client, _ string, object client.Object, options ...client.SubResourceUpdateOption) error {
+			return s.call(toRecord, object.(*v1alpha1.KickRequest).Spec.TargetRef.Name, func() error { return c.Status().Update(ctx, object, options...) })
+		},
+		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
+			do := func() error { return c.List(ctx, list, options...) }
+			switch list.(type) {
+			case *corev1.PodList:
+				name, _ := (&client.ListOptions{}).ApplyOptions(options).LabelSelector.RequiresExactMatch("app")
+				return s.call(toListPods, name, do)
+			case *appsv1.DeploymentList:
+				return s.call(toListWorkloads, "", do)
+			default:
+				return do()
+			}
+		},
+	})
+	s.registry, s.recorder = prometheus.NewRegistry(), events.NewFakeRecorder(100)
+	var err error
+	s.Controllers, err = New(Cluster{Client: c, Live: c, Recorder: s.recorder, Registry: s.registry, Clock: s.clock}, Options{
+		Namespace: "kick-system", Sources: c, RequestTTL: time.Hour, Workers: 1, MaxConcurrentRestarts: limit, Clock: servertime.New(s.clock),
+	})
+	s.must(err)
+	s.must(s.Ledger.Load(s.t.Context()))
 }
 
 // change puts a change of the Secret on record, as of now.
 func (s *shop) change() {
 	s.t.Helper()
-	if err := s.reconciler.ledger.Load(s.t.Context()); err != nil {
-		s.t.Fatal(err)
-	}
-	key := source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}}
-	metadata, err := s.reconciler.scopes.Sources.Metadata(s.t.Context(), key)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	record := observation.Record{ResourceVersion: metadata.ResourceVersion, ChangedAt: s.clock.Now(), Fingerprint: []byte{1}}
-	if err := s.reconciler.ledger.Put(s.t.Context(), key, s.reconciler.ledger.Get(key), record); err != nil {
-		s.t.Fatal(err)
-	}
+	record := observation.Record{ResourceVersion: get(s, "db", &corev1.Secret{}).ResourceVersion, ChangedAt: s.clock.Now(), Fingerprint: []byte{1}}
+	s.must(s.Ledger.Put(s.t.Context(), db, s.Ledger.Get(db), record))
 }
 
 func consumerWithPod(name string) []client.Object {
@@ -201,33 +205,49 @@ func readerOfDB() corev1.PodSpec {
 	}}}}}
 }
 
-// try to decide about a workload.
+// try runs one pass over a workload.
 func (s *shop) try(name string) error {
-	_, err := s.reconciler.Reconcile(s.t.Context(), workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: name})
+	_, err := s.Restarts.Reconciler.Reconcile(s.t.Context(), workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: name})
 	return err
 }
 
-// decide about a workload, and return the reason that its request shows then.
+// decide runs one pass over a workload and returns the reason that its request shows then.
 func (s *shop) decide(name string) string {
 	s.t.Helper()
-	if err := s.try(name); err != nil {
-		s.t.Fatal(err)
-	}
-	present, err := s.reconciler.requests.get(s.t.Context(), workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: name})
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	s.must(s.try(name))
+	present := get(s, request.Name(v1alpha1.Deployment, name), &v1alpha1.KickRequest{})
 	return meta.FindStatusCondition(present.Status.Conditions, v1alpha1.ConditionReady).Reason
 }
 
-// deployment is one as the API server has it.
-func (s *shop) deployment(name string) *appsv1.Deployment {
+func (s *shop) deployment(name string) *appsv1.Deployment { return get(s, name, &appsv1.Deployment{}) }
+
+func get[T client.Object](s *shop, name string, object T) T {
 	s.t.Helper()
-	present := &appsv1.Deployment{}
-	if err := s.client.Get(s.t.Context(), types.NamespacedName{Namespace: "shop", Name: name}, present); err != nil {
-		s.t.Fatal(err)
+	s.must(s.client.Get(s.t.Context(), types.NamespacedName{Namespace: "shop", Name: name}, object))
+	return object
+}
+
+func (s *shop) must(errs ...error) {
+	s.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		s.t.Fatal(err) // The story cannot go on.
 	}
-	return present
+}
+
+// observe runs one pass over a source.
+func (s *shop) observe(key source.Key) error {
+	_, err := s.Changes.Reconciler.Reconcile(s.t.Context(), key)
+	return err
+}
+
+// queueOf returns an empty queue that the waker of a controller feeds.
+func queueOf[K comparable](s *shop, loop queue.Loop[K]) queue.Queue[K] {
+	q := workqueue.NewTypedRateLimitingQueue(queue.Retries[K]())
+	s.t.Cleanup(q.ShutDown)
+	if loop.Waker != nil {
+		s.must(loop.Waker.Start(s.t.Context(), q))
+	}
+	return q
 }
 
 // stamped lists the Deployments that carry a stamp.
@@ -246,30 +266,16 @@ var errForbidden = apierrors.NewForbidden(schema.GroupResource{Group: "apps", Re
 func (s *shop) rollOut(name string) {
 	s.t.Helper()
 	d := s.deployment(name)
-	set := &appsv1.ReplicaSet{}
-	if err := s.client.Get(s.t.Context(), types.NamespacedName{Namespace: "shop", Name: name + "-1"}, set); err != nil {
-		s.t.Fatal(err)
-	}
+	set := get(s, name+"-1", &appsv1.ReplicaSet{})
 	set.ResourceVersion = ""
-	if err := s.client.Delete(s.t.Context(), set); err != nil {
-		s.t.Fatal(err)
-	}
+	s.must(s.client.Delete(s.t.Context(), set))
 	set.Spec.Template.Annotations = d.Spec.Template.Annotations
 	set.CreationTimestamp = metav1.NewTime(s.clock.Now().Truncate(time.Second))
-	if err := s.client.Create(s.t.Context(), set); err != nil {
-		s.t.Fatal(err)
-	}
-	pod := &corev1.Pod{}
-	if err := s.client.Get(s.t.Context(), types.NamespacedName{Namespace: "shop", Name: name + "-1-x"}, pod); err != nil {
-		s.t.Fatal(err)
-	}
-	if err := s.client.Delete(s.t.Context(), pod); err != nil {
-		s.t.Fatal(err)
-	}
+	s.must(s.client.Create(s.t.Context(), set))
+	pod := get(s, name+"-1-x", &corev1.Pod{})
+	s.must(s.client.Delete(s.t.Context(), pod))
 	started := metav1.NewTime(s.clock.Now().Truncate(time.Second).Add(time.Second))
 	pod.ResourceVersion, pod.CreationTimestamp, pod.Status.StartTime = "", started, &started
 	pod.Status.ContainerStatuses[0].State.Running.StartedAt = started
-	if err := s.client.Create(s.t.Context(), pod); err != nil {
-		s.t.Fatal(err)
-	}
+	s.must(s.client.Create(s.t.Context(), pod))
 }

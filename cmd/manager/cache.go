@@ -3,7 +3,6 @@ package main
 import (
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -13,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/controllers"
+	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
@@ -29,7 +28,7 @@ func managerOptions(o options, sources *source.Cache) ctrl.Options {
 		Controller: ctrlconfig.Controller{CacheSyncTimeout: firstLists},
 		Client: client.Options{Cache: &client.CacheOptions{
 			// Sources are cached as metadata only, and ledgers not at all.
-			DisableFor: []client.Object{&corev1.Secret{}, &corev1.ConfigMap{}, &v1alpha1.KickLedger{}},
+			DisableFor: append(source.Objects(), &v1alpha1.KickLedger{}),
 		}},
 		LeaderElection:                o.leaderElect,
 		LeaderElectionID:              "kick",
@@ -57,12 +56,13 @@ func newScheme() *runtime.Scheme {
 func cacheOptions(namespaces []string, sources *source.Cache) cache.Options {
 	shared := true // What is read from the cache is never modified.
 	byObject := map[client.Object]cache.ByObject{
-		&corev1.Secret{}:        {Transform: source.Slim, UnsafeDisableDeepCopy: &shared},
-		&corev1.ConfigMap{}:     {Transform: source.Slim, UnsafeDisableDeepCopy: &shared},
-		&v1alpha1.KickRequest{}: {Transform: controllers.SlimRequest, UnsafeDisableDeepCopy: &shared},
+		&v1alpha1.KickRequest{}: {Transform: restarts.SlimRequest, UnsafeDisableDeepCopy: &shared},
 	}
 	for _, object := range workload.Objects() {
 		byObject[object] = cache.ByObject{Transform: workload.Slim, UnsafeDisableDeepCopy: &shared}
+	}
+	for _, object := range source.Objects() {
+		byObject[object] = cache.ByObject{Transform: source.Slim, UnsafeDisableDeepCopy: &shared}
 	}
 	only := map[string]cache.Config{}
 	for _, namespace := range namespaces {

@@ -5,7 +5,6 @@ import (
 	"unsafe"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -24,7 +23,7 @@ func TestTheCacheIsSlim(t *testing.T) {
 	}
 	arriving := func(watched client.Object, name string) client.Object {
 		switch watched.(type) {
-		case *corev1.Secret, *corev1.ConfigMap:
+		case *metav1.PartialObjectMetadata:
 			return &metav1.PartialObjectMetadata{ObjectMeta: metadata(name)}
 		case *appsv1.Deployment:
 			return &appsv1.Deployment{ObjectMeta: metadata(name)}

@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/kick-dev/kick/controllers"
+	"github.com/kick-dev/kick/controllers/notifications"
 	"github.com/kick-dev/kick/internal/core/notify"
 )
 
@@ -45,6 +45,6 @@ func (o *notificationOptions) bind(flags *flag.FlagSet) {
 }
 
 // permitted is what the controllers are told.
-func (o notificationOptions) permitted() controllers.Notifying {
-	return controllers.Notifying{Hosts: o.hosts, Secrets: o.secrets, UserAgent: "kick/" + version}
+func (o notificationOptions) permitted() notifications.Options {
+	return notifications.Options{Hosts: o.hosts, Secrets: o.secrets, UserAgent: "kick/" + version}
 }

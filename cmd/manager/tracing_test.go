@@ -96,7 +96,7 @@ func tellOf(traces *report.Traces, count int) {
 				Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonSucceeded}},
 			},
 		}
-		traces.Moved(&v1alpha1.KickRequest{}, ended, at.Time)
+		traces.Moved(&report.History{}, &v1alpha1.KickRequest{}, ended, at.Time)
 	}
 }
 

@@ -59,7 +59,7 @@ func (l *look) gather(ctx context.Context) (request.Facts, error) {
 			Reserved:  l.kickNamespace,
 			Unseen:    l.unseen,
 		},
-		Revisions: facts.NewRevisions(), Owners: l.owners, Now: l.now,
+		Owners: l.owners, Now: l.now,
 	}
 	g := gatherer.Begin(l.target)
 	if l.request != nil {
@@ -80,7 +80,7 @@ func (l *look) gather(ctx context.Context) (request.Facts, error) {
 		needs = append(needs, request.NeedObstacle, request.NeedStragglers)
 	}
 	for _, need := range needs {
-		_, err := g.Supply(ctx, need)
+		err := g.Supply(ctx, need)
 		switch {
 		case apierrors.IsForbidden(err):
 			l.note("what runs under the workload: %s", reasonOf(err))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -13,7 +12,6 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
@@ -47,23 +45,16 @@ const (
 // maxStates bounds how many states are remembered of one request. Of more, the latest are told.
 const maxStates = 64
 
-// Traces tells of each answered change how long the answer took, and why: one trace for each end of a request, made when that
-// is stored. Its dates are those of the status. Only what a request waited for in between is remembered, from one stored state
-// to the next, and is lost with the process. A nil Traces remembers and tells nothing.
-type Traces struct {
-	tracer trace.Tracer
-
-	mu   sync.Mutex
-	open map[types.UID]*history
-}
+// Traces exports one trace each time a request ends, dated by its status. A nil Traces exports nothing.
+type Traces struct{ tracer trace.Tracer }
 
 // NewTraces tells traces to a provider, which must not block.
 func NewTraces(provider trace.TracerProvider) *Traces {
-	return &Traces{tracer: provider.Tracer("github.com/kick-dev/kick"), open: map[types.UID]*history{}}
+	return &Traces{tracer: provider.Tracer("github.com/kick-dev/kick")}
 }
 
-// history is what is remembered of a request that has not ended.
-type history struct {
+// History holds the states that an open request went through. The caller keeps it, and it is lost with the process.
+type History struct {
 	states  []state
 	omitted int
 }
@@ -76,63 +67,38 @@ type state struct {
 }
 
 // Moved takes note of a stored status, and tells the trace if the request has ended with it.
-func (t *Traces) Moved(old, stored *v1alpha1.KickRequest, now time.Time) {
+func (t *Traces) Moved(history *History, old, stored *v1alpha1.KickRequest, now time.Time) {
 	if t == nil {
 		return
 	}
 	phase := stored.Status.Phase
 	ready := meta.FindStatusCondition(stored.Status.Conditions, v1alpha1.ConditionReady)
 	if !phase.Terminal() {
-		t.note(stored.UID, state{phase: phase, reason: ready.Reason, since: now.Truncate(time.Microsecond)}) // As the status has it.
+		history.note(state{phase: phase, reason: ready.Reason, since: now.Truncate(time.Microsecond)}) // As the status has it.
 		return
 	}
-	passed := t.take(stored.UID).until(stored.Status.CompletedAt.Time)
+	passed := history.until(stored.Status.CompletedAt.Time)
+	*history = History{}
 	if phase == v1alpha1.PhaseNoLongerRequired && !heldBack(old.Status.Phase, passed.states) {
 		return // Found fresh at first sight: nothing has happened.
 	}
 	t.tell(newAnswer(stored, ready, passed))
 }
 
-// Forget drops what is remembered of a request that is gone.
-func (t *Traces) Forget(request *v1alpha1.KickRequest) {
-	if t != nil {
-		t.take(request.UID)
-	}
-}
-
-// note remembers the state that a request is in, unless it is so already.
-func (t *Traces) note(request types.UID, now state) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	known := t.open[request]
-	if known == nil {
-		known = &history{}
-		t.open[request] = known
-	}
-	if last := len(known.states) - 1; last >= 0 && known.states[last].phase == now.phase && known.states[last].reason == now.reason {
+// note appends a state, unless the request is in that state already.
+func (h *History) note(now state) {
+	if last := len(h.states) - 1; last >= 0 && h.states[last].phase == now.phase && h.states[last].reason == now.reason {
 		return
 	}
-	known.states = append(known.states, now)
-	if over := len(known.states) - maxStates; over > 0 {
-		known.states = slices.Delete(known.states, 0, over)
-		known.omitted += over
+	h.states = append(h.states, now)
+	if over := len(h.states) - maxStates; over > 0 {
+		h.states = slices.Delete(h.states, 0, over)
+		h.omitted += over
 	}
-}
-
-// take returns what is remembered of a request, and drops it.
-func (t *Traces) take(request types.UID) history {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	known := t.open[request]
-	delete(t.open, request)
-	if known == nil {
-		return history{}
-	}
-	return *known
 }
 
 // until says when each state ended.
-func (h history) until(end time.Time) history {
+func (h History) until(end time.Time) History {
 	for i := len(h.states) - 1; i >= 0; i-- {
 		h.states[i].until, end = end, h.states[i].since
 	}
@@ -162,7 +128,7 @@ type answer struct {
 	attributes []attribute.KeyValue
 }
 
-func newAnswer(request *v1alpha1.KickRequest, ready *metav1.Condition, passed history) answer {
+func newAnswer(request *v1alpha1.KickRequest, ready *metav1.Condition, passed History) answer {
 	status := &request.Status
 	a := answer{request: request, message: ready.Message, ended: status.CompletedAt.Time, states: passed.states}
 	a.changed = a.ended

@@ -35,6 +35,7 @@ type story struct {
 	t        *testing.T
 	exporter *tracetest.InMemoryExporter
 	traces   *Traces
+	history  History
 	request  *v1alpha1.KickRequest
 }
 
@@ -72,7 +73,7 @@ func (s *story) is(seconds float64, phase v1alpha1.Phase, reason string) *story 
 		ended := micro(seconds)
 		status.CompletedAt = &ended
 	}
-	s.traces.Moved(old, s.request.DeepCopy(), at(seconds))
+	s.traces.Moved(&s.history, old, s.request.DeepCopy(), at(seconds))
 	return s
 }
 
@@ -127,7 +128,7 @@ func (s *story) expect(lines ...string) {
 	if diff := gocmp.Diff(want, s.told()); diff != "" {
 		s.t.Errorf("(-want +got):\n%s", diff)
 	}
-	if left := len(s.traces.open); left != 0 && s.request.Status.Phase.Terminal() {
+	if left := len(s.history.states); left != 0 && s.request.Status.Phase.Terminal() {
 		s.t.Errorf("%d requests are remembered after the end", left)
 	}
 }
@@ -255,7 +256,7 @@ func TestATraceForEachAnswer(t *testing.T) {
 		"a request whose waits nobody remembers": {
 			func(s *story) {
 				s.caused(map[string]float64{"db": 0}).is(1, gate, v1alpha1.ReasonOutsideSchedule)
-				s.traces.Forget(s.request) // As after a restart of KICK.
+				s.history = History{} // As after a restart of KICK.
 				s.is(30, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
 			},
 			[]string{"kick restart 0-30", "  held back 0-30"},
@@ -337,7 +338,7 @@ func TestOfManyWaitsTheLatestAreTold(t *testing.T) {
 	for i := range states {
 		s.is(float64(i), gate, []string{v1alpha1.ReasonMissingSource, v1alpha1.ReasonOutsideSchedule}[i%2])
 	}
-	if got := len(s.traces.open["u1"].states); got != maxStates {
+	if got := len(s.history.states); got != maxStates {
 		t.Errorf("%d states are remembered", got)
 	}
 	s.is(states, v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh)
@@ -353,18 +354,8 @@ func TestOfManyWaitsTheLatestAreTold(t *testing.T) {
 	}
 }
 
-func TestARequestThatIsGoneIsForgotten(t *testing.T) {
-	s := newStory(t).caused(map[string]float64{"db": 0}).is(1, gate, v1alpha1.ReasonQuietPeriod)
-	s.traces.Forget(s.request)
-	if len(s.traces.open) != 0 {
-		t.Error("it is remembered")
-	}
-	s.expect()
-}
-
 func TestNobodyIsToldWithoutTraces(t *testing.T) {
 	var off *Traces
 	request := newStory(t).request
-	off.Moved(request, request, noon)
-	off.Forget(request)
+	off.Moved(&History{}, request, request, noon)
 }

@@ -1,4 +1,3 @@
-// Package facts gathers what a decision about a workload looks at: what the policies say, what is on record of its sources,
-// its rollout, revision and Pods, its GitOps owner. It decides nothing. Controllers and the kubectl plugin share it, so that
-// both decide on the same facts.
+// Package facts gathers the input of a decision: policies, records of sources, rollout, revision, Pods and GitOps owner. It decides
+// nothing and keeps no state. The controllers and the kubectl plugin share it, so both see the same facts.
 package facts

@@ -1,8 +1,9 @@
 package facts
 
 import (
+	"cmp"
 	"context"
-	"slices"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -10,81 +11,74 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-func TestPodsAreListedFromTheCacheOfTheAPIServerFirst(t *testing.T) {
-	clock := clocktesting.NewFakeClock(time.Now())
-	for name, tc := range map[string]struct {
-		change func(*Gathering)
-		// versions that the lists ask for, one for each time that Pods are needed.
-		versions []string
-		late     []bool
-	}{
-		"a restart to come": {func(g *Gathering) { g.Restarts = true }, []string{"0", ""}, []bool{true, false}},
-		"the workload is not known": {
-			func(g *Gathering) { g.Restarts, g.Gatherer = true, &Gatherer{Scopes: g.Scopes, Kept: g.Kept} }, []string{""}, []bool{false},
-		},
-		"a restart may be under way":   {func(g *Gathering) { g.Restarts, g.Unsettled = true, true }, []string{""}, []bool{false}},
-		"GitOps tools are asked":       {func(g *Gathering) { g.Restarts, g.Facts.Scope = true, asking() }, []string{""}, []bool{false}},
-		"no request, nothing to stamp": {func(*Gathering) {}, []string{""}, []bool{false}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			var versions []string
-			live := interceptor.NewClient(fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).Build(), interceptor.Funcs{
-				List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
-					if _, ok := list.(*corev1.PodList); ok {
-						versions = append(versions, (&client.ListOptions{}).ApplyOptions(options).AsListOptions().ResourceVersion)
-					}
-					return c.List(ctx, list, options...)
-				},
-			})
-			moves, web := NewMoves(clock), deployment(t, "web", "1", 4)
-			moves.Saw(web)
-			clock.Step(restedAfter)
-			gatherer := &Gatherer{Scopes: &Scopes{Workloads: &workload.Client{Live: live}}, Kept: NewKept(clock), Moves: moves}
-			g := gatherer.Begin(web)
-			g.inspection = g.Scopes.Workloads.Inspect(g.Workload)
-			tc.change(g)
-			var late []bool
-			for range tc.versions {
-				if exists, err := g.Supply(t.Context(), request.NeedPods); err != nil || !exists || !g.Facts.Evidence.PodsRead {
-					t.Fatalf("exists %v, read %v, %v", exists, g.Facts.Evidence.PodsRead, err)
-				}
-				late = append(late, g.Facts.Evidence.PodsLate)
-			}
-			if !slices.Equal(versions, tc.versions) || !slices.Equal(late, tc.late) {
-				t.Errorf("lists at %q, late %v, want %q and %v", versions, late, tc.versions, tc.late)
-			}
-		})
-	}
+// noOwners is a cluster in which no GitOps object lists anything.
+type noOwners struct{ Owners }
+
+func (noOwners) Facts(context.Context, *workload.Workload, []v1alpha1.GitOpsProvider) gitops.Facts {
+	return gitops.Facts{}
 }
 
-func TestSinceWhenPodsRunIsConcludedFromAWorkloadAtRest(t *testing.T) {
-	clock := clocktesting.NewFakeClock(time.Now())
-	serverTime := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	moves, web := NewMoves(clock), deployment(t, "web", "1", 4)
-	moves.Saw(web)
-	g := (&Gatherer{Moves: moves, Now: func() time.Time { return serverTime }}).Begin(web)
-	for _, step := range []struct {
-		passes time.Duration
-		want   time.Time
+func TestOnlyAWorkloadAtRestIsJudgedFromCaches(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
+		t.Fatal(err)
+	}
+	for name, tc := range map[string]struct {
+		unchanged time.Duration
+		phase     v1alpha1.Phase
+		provider  v1alpha1.GitOpsProvider
+		// running is how long the Pods count as running without a list.
+		running time.Duration
 	}{
-		{restedAfter, time.Time{}},
-		{3 * time.Second, serverTime.Add(-3 * time.Second)},
-		{time.Hour, serverTime.Add(-recently)},
+		"it has just changed":        {unchanged: restedAfter},
+		"it has rested a little":     {unchanged: restedAfter + 3*time.Second, running: 3 * time.Second},
+		"it has rested for long":     {unchanged: time.Hour, running: recently},
+		"a restart may be under way": {unchanged: time.Hour, phase: v1alpha1.PhaseExecuting},
+		"a GitOps tool is asked":     {unchanged: time.Hour, provider: v1alpha1.ProviderFlux},
 	} {
-		clock.Step(step.passes)
-		if got := g.runsSince(); !got.Equal(step.want) {
-			t.Errorf("%s later they run since %s, want %s", step.passes, got, step.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			all := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
+			all.Spec.GitOps.Provider = tc.provider
+			cache, lagging := fake.NewClientBuilder().WithScheme(scheme).WithObjects(all).Build(), false
+			live := interceptor.NewClient(cache, interceptor.Funcs{
+				List: func(_ context.Context, _ client.WithWatch, _ client.ObjectList, options ...client.ListOption) error {
+					lagging = (&client.ListOptions{}).ApplyOptions(options).AsListOptions().ResourceVersion == "0"
+					return nil
+				},
+			})
+			clock := clocktesting.NewFakeClock(time.Now())
+			web, _ := workload.Of(&appsv1.Deployment{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", ResourceVersion: "7", Generation: 1},
+				Status:     appsv1.DeploymentStatus{ObservedGeneration: 1, Replicas: 1, UpdatedReplicas: 1, AvailableReplicas: 1},
+			})
+			g := (&Gatherer{Scopes: &Scopes{Cache: cache, Workloads: &workload.Client{Live: live}}, Owners: noOwners{}, Now: clock.Now, Local: clock}).Begin(web)
+			g.Sighting = g.Sighting.Next(web, clock.Now().Add(-tc.unchanged))
+			if err := g.ForRequest(t.Context(), &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: tc.phase}}); err != nil {
+				t.Fatal(err)
+			}
+			if since := g.Facts.Evidence.RunsSince; since.IsZero() != (tc.running == 0) || tc.running > 0 && clock.Since(since) != tc.running {
+				t.Errorf("the Pods run since %s, want for %s", since, tc.running)
+			}
+			for i, want := range []bool{tc.running > 0, false} {
+				if err := g.Supply(t.Context(), request.NeedPods); err != nil || lagging != want || g.Facts.Evidence.PodsLate != want {
+					t.Errorf("list %d may lag: %t, is marked so: %t, want %t (%v)", i+1, lagging, g.Facts.Evidence.PodsLate, want, err)
+				}
+			}
+		})
 	}
 }
 
@@ -98,7 +92,8 @@ func TestARevisionThatIsMadeLateIsLookedForUntilItIsThere(t *testing.T) {
 		Status:     appsv1.DeploymentStatus{ObservedGeneration: 4},
 	}
 	live := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).Build()
-	gatherer := &Gatherer{Scopes: &Scopes{Workloads: &workload.Client{Live: live}}, Revisions: NewRevisions()}
+	gatherer := &Gatherer{Scopes: &Scopes{Workloads: &workload.Client{Live: live}, Reserved: "shop"}}
+	var notes Notes
 	target, _ := workload.Of(web)
 	for _, step := range []struct{ made, want string }{{"app:1", ""}, {"app:2", "app-2"}, {"app:3", "app-2"}} {
 		set := &appsv1.ReplicaSet{
@@ -112,14 +107,20 @@ func TestARevisionThatIsMadeLateIsLookedForUntilItIsThere(t *testing.T) {
 			t.Fatal(err)
 		}
 		g := gatherer.Begin(target)
-		g.inspection = g.Scopes.Workloads.Inspect(target)
-		if _, err := g.Supply(t.Context(), request.NeedRevision); err != nil {
+		g.Notes = notes
+		if err := g.Refresh(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		known, remembered := gatherer.Revisions.get(target)
-		if known.Name != step.want || remembered != (step.want != "") {
-			t.Errorf("with the ReplicaSet of %s: revision %q, want %q", step.made, known.Name, step.want)
+		if remembered := g.Facts.Evidence.RevisionRead; remembered != (step.made == "app:3") {
+			t.Errorf("with the ReplicaSet of %s the revision is known without a look: %t", step.made, remembered)
 		}
+		if err := g.Supply(t.Context(), request.NeedRevision); err != nil {
+			t.Fatal(err)
+		}
+		if got := cmp.Or(g.Facts.Evidence.Revision, &rollout.Revision{}).Name; got != step.want {
+			t.Errorf("with the ReplicaSet of %s: revision %q, want %q", step.made, got, step.want)
+		}
+		notes = g.Notes
 	}
 }
 

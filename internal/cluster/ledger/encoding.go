@@ -8,6 +8,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/intern"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/observation"
 )
@@ -30,12 +31,12 @@ func encode(source deps.Source, record observation.Record) v1alpha1.SourceRecord
 }
 
 // decode reports false for a record that cannot be read, which names no source that there could be.
-func decode(record *v1alpha1.SourceRecord) (source deps.Source, decoded observation.Record, readable bool) {
-	source = deps.Source{Kind: record.Kind, Name: record.Name}
-	if source.Name == "" || source.Kind != v1alpha1.Secret && source.Kind != v1alpha1.ConfigMap {
-		return source, observation.Record{}, false
+func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observation.Record, readable bool) {
+	name = deps.Source{Kind: record.Kind, Name: record.Name}
+	if name.Name == "" || !source.Known(name.Kind) {
+		return name, observation.Record{}, false
 	}
-	return source, observation.Record{
+	return name, observation.Record{
 		ResourceVersion: record.ResourceVersion,
 		ChangedAt:       record.ChangedAt.Time,
 		LastWrite:       record.LastWrite.Time,

@@ -124,7 +124,7 @@ func kindOf(object runtime.Object) (v1alpha1.SourceKind, bool) {
 		return "", false
 	}
 	kind := v1alpha1.SourceKind(metadata.Kind)
-	return kind, kind == v1alpha1.Secret || kind == v1alpha1.ConfigMap
+	return kind, Known(kind)
 }
 
 // Reader reads the metadata of single sources from the informers that NewInformer made. The cache that they belong to is asked

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -122,9 +121,10 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 	if err != nil {
 		return observation.Sight{}, false, err
 	}
-	object, content, err := r.read(ctx, key, notOlderThan(shown, recorded))
+	object := kinds[key.Kind].object()
+	err = r.Live.Get(ctx, key.objectKey(), object, notOlderThan(shown, recorded))
 	if apierrors.HasStatusCause(err, metav1.CauseTypeResourceVersionTooLarge) {
-		object, content, err = r.read(ctx, key, &client.GetOptions{}) // etcd was set back to an earlier state.
+		err = r.Live.Get(ctx, key.objectKey(), object) // etcd was set back to an earlier state.
 	}
 	if apierrors.IsNotFound(err) {
 		return observation.Sight{}, false, nil
@@ -132,6 +132,7 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 	if err != nil {
 		return observation.Sight{}, false, fmt.Errorf("read %s: %w", key, err)
 	}
+	content := kinds[key.Kind].content(object)
 	return observation.Sight{
 		ResourceVersion: object.GetResourceVersion(),
 		LastWrite:       LastWrite(object),
@@ -157,29 +158,4 @@ func notOlderThan(shown *metav1.PartialObjectMetadata, recorded string) *client.
 		}
 	}
 	return &client.GetOptions{Raw: &metav1.GetOptions{ResourceVersion: shown.ResourceVersion}}
-}
-
-func (r *Reader) read(ctx context.Context, key Key, options *client.GetOptions) (client.Object, fingerprint.Content, error) {
-	if key.Kind == v1alpha1.Secret {
-		secret := &corev1.Secret{}
-		err := r.Live.Get(ctx, key.objectKey(), secret, options)
-		return secret, fingerprint.Content{
-			Kind:      key.Kind,
-			Type:      string(secret.Type),
-			Immutable: secret.Immutable != nil && *secret.Immutable,
-			Data:      secret.Data,
-		}, err
-	}
-	configMap := &corev1.ConfigMap{}
-	err := r.Live.Get(ctx, key.objectKey(), configMap, options)
-	text := make(map[string][]byte, len(configMap.Data))
-	for name, value := range configMap.Data {
-		text[name] = []byte(value)
-	}
-	return configMap, fingerprint.Content{
-		Kind:       key.Kind,
-		Immutable:  configMap.Immutable != nil && *configMap.Immutable,
-		Data:       text,
-		BinaryData: configMap.BinaryData,
-	}, err
 }

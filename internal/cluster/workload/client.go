@@ -86,8 +86,8 @@ func (c *Client) InNamespace(ctx context.Context, namespace string) ([]*Workload
 
 func (c *Client) list(ctx context.Context, options ...client.ListOption) ([]*Workload, error) {
 	var workloads []*Workload
-	for name, kind := range kinds {
-		list := kind.list()
+	for _, name := range Kinds() {
+		list := kinds[name].list()
 		if err := c.Cache.List(ctx, list, options...); err != nil {
 			return nil, fmt.Errorf("list workloads of kind %s: %w", name, err)
 		}

@@ -1,6 +1,10 @@
 package workload
 
 import (
+	"maps"
+	"slices"
+	"strings"
+
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,6 +19,8 @@ const apiVersion = "apps/v1"
 
 // kind holds what differs between the kinds.
 type kind struct {
+	// short is the abbreviation that kubectl accepts.
+	short    string
 	is       func(client.Object) bool
 	object   func() client.Object
 	list     func() client.ObjectList
@@ -35,6 +41,7 @@ type kind struct {
 
 var kinds = map[v1alpha1.WorkloadKind]*kind{
 	v1alpha1.Deployment: {
+		short:       "deploy",
 		is:          is[*appsv1.Deployment],
 		object:      func() client.Object { return &appsv1.Deployment{} },
 		list:        func() client.ObjectList { return &appsv1.DeploymentList{} },
@@ -46,6 +53,7 @@ var kinds = map[v1alpha1.WorkloadKind]*kind{
 		replicaSets: true,
 	},
 	v1alpha1.StatefulSet: {
+		short:    "sts",
 		is:       is[*appsv1.StatefulSet],
 		object:   func() client.Object { return &appsv1.StatefulSet{} },
 		list:     func() client.ObjectList { return &appsv1.StatefulSetList{} },
@@ -59,6 +67,7 @@ var kinds = map[v1alpha1.WorkloadKind]*kind{
 		observed: func(o client.Object) int64 { return o.(*appsv1.StatefulSet).Status.ObservedGeneration },
 	},
 	v1alpha1.DaemonSet: {
+		short:    "ds",
 		is:       is[*appsv1.DaemonSet],
 		object:   func() client.Object { return &appsv1.DaemonSet{} },
 		list:     func() client.ObjectList { return &appsv1.DaemonSetList{} },
@@ -80,9 +89,26 @@ func is[T client.Object](object client.Object) bool {
 	return ok
 }
 
+// Kinds lists the kinds of workloads in alphabetical order.
+func Kinds() []v1alpha1.WorkloadKind { return slices.Sorted(maps.Keys(kinds)) }
+
+// KindNamed finds a kind by a name that kubectl accepts: singular, plural or short, in any letter case.
+func KindNamed(word string) (v1alpha1.WorkloadKind, bool) {
+	for name, kind := range kinds {
+		if singular := strings.ToLower(string(name)); slices.Contains([]string{singular, singular + "s", kind.short}, strings.ToLower(word)) {
+			return name, true
+		}
+	}
+	return "", false
+}
+
 // Objects returns an empty object of each kind, for watches and caches.
 func Objects() []client.Object {
-	return []client.Object{&appsv1.Deployment{}, &appsv1.StatefulSet{}, &appsv1.DaemonSet{}}
+	var objects []client.Object
+	for _, name := range Kinds() {
+		objects = append(objects, kinds[name].object())
+	}
+	return objects
 }
 
 // Known tells whether a kind is one of workloads.

@@ -1,0 +1,178 @@
+package controllers
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/report"
+	"github.com/kick-dev/kick/internal/testing/counters"
+)
+
+// kicked counts the events of restarts since it was last asked.
+func (s *shop) kicked() int {
+	number := 0
+	for {
+		select {
+		case told := <-s.recorder.Events:
+			if strings.Contains(told, " Kicked ") {
+				number++
+			}
+		default:
+			return number
+		}
+	}
+}
+
+// restarts reads the metric kick_restarts_total by outcome.
+func (s *shop) restarts() map[string]float64 {
+	s.t.Helper()
+	return counters.ByOutcome(s.t, s.registry, "kick_restarts_total")
+}
+
+func TestEachRestartIsAnnouncedWhereStampsAreRemovedAtOnce(t *testing.T) {
+	s := newShop(t, 0, "web")
+	s.change()
+	s.pass(time.Minute)
+	written, kicked := 0, 0
+	for range 12 {
+		s.decide("web")
+		if present := s.deployment("web"); present.Spec.Template.Annotations[v1alpha1.RestartedAtAnnotation] != "" {
+			written++
+			delete(present.Spec.Template.Annotations, v1alpha1.RestartedAtAnnotation)
+			s.must(s.client.Update(t.Context(), present))
+		}
+		kicked += s.kicked()
+		s.pass(50 * time.Second)
+	}
+	if written < 2 || written != kicked {
+		t.Errorf("%d stamps, %d events", written, kicked)
+	}
+}
+
+// The process dies right after the stamp, and the Secret changes again before another one leads.
+func TestARestartOfAFormerLeaderIsAnnouncedThoughAnotherChangeCame(t *testing.T) {
+	s := newShop(t, 0, "web")
+	s.change()
+	s.pass(time.Minute)
+	s.decide("web")
+	kicked := s.kicked()
+	s.rollOut("web")
+	s.pass(20 * time.Second)
+	s.lead(0)
+	s.change()
+	s.pass(11 * time.Minute)
+	for range 3 {
+		s.decide("web")
+		kicked += s.kicked()
+		s.pass(time.Second)
+	}
+	if kicked != 2 {
+		t.Errorf("%d events of 2 restarts", kicked)
+	}
+}
+
+func TestAStampWhoseAnswerIsLostCounts(t *testing.T) {
+	s := newShop(t, 0, "web")
+	s.change()
+	s.pass(time.Minute)
+	s.lose = each(toStamp, context.DeadlineExceeded)
+	if err := s.try("web"); err == nil {
+		t.Fatal("the answer was not lost")
+	}
+	s.rollOut("web")
+	s.pass(10 * time.Second)
+	s.decide("web")
+	if got := s.restarts(); got[report.OutcomeStamped] != 1 || got[report.OutcomeSucceeded] != 1 {
+		t.Errorf("restarts by outcome: %v", got)
+	}
+}
+
+// The API server is slow: it stores what becomes of a restart, and its answer comes too late.
+func TestARestartIsAnnouncedThoughTheAnswersToItsRecordsAreLost(t *testing.T) {
+	s := newShop(t, 0, "web")
+	s.change()
+	s.pass(time.Minute)
+	s.decide("web")
+	s.rollOut("web")
+	s.pass(10 * time.Second)
+	s.lose = each(toRecord, apierrors.NewTimeoutError("request did not complete within the allotted timeout", 0))
+	for range 3 {
+		_ = s.try("web")
+		s.pass(time.Second)
+	}
+	if kicked, got := s.kicked(), s.restarts(); kicked != 1 || got[report.OutcomeStamped] != 1 || got[report.OutcomeSucceeded] != 1 {
+		t.Errorf("one restart is told %d times and counted as %v", kicked, got)
+	}
+}
+
+func TestWhatBecomesOfAPolicyIsAnnounced(t *testing.T) {
+	s := newShop(t, 0)
+	name := types.NamespacedName{Namespace: "shop", Name: "all"}
+	for _, cron := range []string{"0 2 * * *", "nonsense", "nonsense", "0 2 * * *", "0 2 29 2 *"} {
+		present := &v1alpha1.KickPolicy{}
+		s.must(s.client.Get(t.Context(), name, present))
+		present.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: cron, Duration: "1h"}}
+		s.must(s.client.Update(t.Context(), present))
+		if _, err := s.Policies.Reconciler.Reconcile(t.Context(), name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	close(s.recorder.Events)
+	var told []string
+	for event := range s.recorder.Events {
+		what, _, _ := strings.Cut(event, ": ")
+		told = append(told, what)
+	}
+	want := []string{"Warning PolicyMoved ScheduleInvalid", "Normal PolicyMoved Succeeded", "Normal PolicyMoved NeverOpens"}
+	if diff := cmp.Diff(want, told); diff != "" {
+		t.Errorf("told (-want +got):\n%s", diff)
+	}
+}
+
+// A tool removes the stamp, and puts it back just before it is written again.
+func TestARestartWhoseStampIsPutBackIsAnnouncedOnce(t *testing.T) {
+	s := newShop(t, 0, "web")
+	s.change()
+	s.pass(time.Minute)
+	s.decide("web")
+	set := func(stamp string) {
+		present := s.deployment("web")
+		present.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: stamp}
+		if stamp == "" {
+			present.Spec.Template.Annotations = nil
+		}
+		s.must(s.client.Update(t.Context(), present))
+	}
+	first := s.deployment("web").Spec.Template.Annotations[v1alpha1.RestartedAtAnnotation]
+	set("")
+	s.pass(5 * time.Second)
+	s.decide("web")
+	s.pass(10 * time.Second)
+	s.refuse = func(what, _ string) error {
+		if what != toStamp {
+			return nil
+		}
+		set(first)
+		return apierrors.NewConflict(schema.GroupResource{Group: "apps", Resource: "deployments"}, "web", errors.New("moved"))
+	}
+	if s.decide("web"); s.calls[toStamp] != 2 {
+		t.Fatal("the race was not lost")
+	}
+	s.refuse = nothing
+	for range 3 {
+		s.pass(time.Second)
+		s.decide("web")
+	}
+	if kicked, counted := s.kicked(), s.restarts()[report.OutcomeStamped]; kicked != 1 || counted != 1 {
+		t.Errorf("one restart is told %d times and counted %v times", kicked, counted)
+	}
+}

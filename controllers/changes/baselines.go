@@ -1,0 +1,91 @@
+package changes
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+const (
+	// maxBaselines bounds the work that a crash would repeat: about so many sources get their first record together.
+	maxBaselines = 500
+	// baselineReads is how many sources of one namespace are read at the same time.
+	baselineReads = 8
+	// baselineNamespaces is how many namespaces can get first records at the same time.
+	baselineNamespaces = 64
+)
+
+// takeBaselines makes the first record of a source, and of all others in its namespace that lack one. New sources arrive together,
+// with a policy or a release. One by one, each would cost a ledger write and a judgement of its consumers.
+func (c *Controller) takeBaselines(ctx context.Context, key source.Key) (err error) {
+	c.baselining.LockKey(key.Namespace)
+	defer func() { err = errors.Join(err, c.baselining.UnlockKey(key.Namespace)) }()
+	if c.Ledger.Get(key) != nil {
+		return nil // Another worker has included it.
+	}
+	first, _, err := c.read(ctx, key, nil)
+	if first == nil {
+		return err // The other sources would probably fail for the same reason.
+	}
+	others, err := c.unrecordedBeside(ctx, key)
+	if err != nil {
+		return err
+	}
+	read := make([]*observation.Record, len(others))
+	workqueue.ParallelizeUntil(ctx, min(baselineReads, c.Workers), len(others), func(i int) {
+		read[i], _, _ = c.read(ctx, others[i], nil) // An unreadable source reports its error in its own turn.
+	})
+	records := map[deps.Source]observation.Record{key.Source: *first}
+	for i, record := range read {
+		if record != nil {
+			records[others[i].Source] = *record
+		}
+	}
+	if err := c.Ledger.PutAll(ctx, key.Namespace, records); err != nil {
+		return err
+	}
+	ctrl.LoggerFrom(ctx).Info("observed sources for the first time", "sources", len(records))
+	c.Wake(others...) // Each is delivered in its own turn.
+	return nil
+}
+
+// unrecordedBeside lists the other sources of a namespace that a policy covers and that have no record.
+func (c *Controller) unrecordedBeside(ctx context.Context, first source.Key) ([]source.Key, error) {
+	policies, err := c.Scopes.Policies(ctx, first.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	workloads, err := c.Scopes.Workloads.InNamespace(ctx, first.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	var keys []source.Key
+	for _, w := range workloads {
+		scope := policy.ScopeOf(policies, w.Labels())
+		if !scope.Managed() || len(keys) >= maxBaselines {
+			continue
+		}
+		for _, key := range sourcesOf(w) {
+			if key == first || c.Ledger.Get(key) != nil || slices.Contains(keys, key) {
+				continue
+			}
+			metadata, err := c.Scopes.Sources.Metadata(ctx, key)
+			if err != nil {
+				return nil, err
+			}
+			if metadata != nil && scope.AdmitsSource(labels.Set(metadata.Labels)) {
+				keys = append(keys, key)
+			}
+		}
+	}
+	return keys, nil
+}

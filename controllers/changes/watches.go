@@ -1,0 +1,84 @@
+package changes
+
+import (
+	"context"
+	"slices"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+type rule = queue.Rule[source.Key]
+
+// Loop describes the controller and its watches.
+func (c *Controller) Loop() queue.Loop[source.Key] {
+	watches := slices.Concat(
+		rule{Keys: consumedBy, Matters: queue.Respecified}.On(workload.Objects()...),
+		rule{Keys: c.consumedInNamespaceOf, Matters: queue.Respecified}.On(&v1alpha1.KickPolicy{}),
+	)
+	for _, kind := range source.Kinds() {
+		watches = append(watches, c.watchSources(kind))
+	}
+	return queue.Loop[source.Key]{
+		Name: "source", Workers: c.Workers, Reconciler: queue.RetryRaces(c.reconcile), Watches: watches, Waker: &c.Waker,
+		LogValues: func(key source.Key) []any { return []any{"source", key.String()} },
+	}
+}
+
+// watchSources queues a written source if a workload consumes it; most sources have no consumer. At the start, the watch of
+// workloads queues the consumed sources.
+func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.Key] {
+	ifConsumed := func(ctx context.Context, object client.Object) ([]source.Key, error) {
+		key := source.KeyOf(kind, object)
+		consumed, err := c.Scopes.Workloads.Consumed(ctx, key.Namespace, key.Source)
+		if err == nil && !consumed && key != c.keySecret() {
+			return nil, nil
+		}
+		return []source.Key{key}, err
+	}
+	handle := rule{Keys: ifConsumed, Matters: queue.Written}.Handler()
+	created := handle.CreateFunc
+	handle.CreateFunc = func(ctx context.Context, e event.TypedCreateEvent[client.Object], q queue.Queue[source.Key]) {
+		if !e.IsInInitialList || source.KeyOf(kind, e.Object) == c.keySecret() {
+			created(ctx, e, q)
+		}
+	}
+	handle.DeleteFunc = func(_ context.Context, e event.TypedDeleteEvent[client.Object], q queue.Queue[source.Key]) {
+		q.Add(source.KeyOf(kind, e.Object)) // Even a source without consumers may have a record to forget.
+	}
+	return queue.Watch[source.Key]{Object: source.Metadata(kind), Handler: handle}
+}
+
+func consumedBy(_ context.Context, object client.Object) ([]source.Key, error) {
+	w, _ := workload.Of(object)
+	return sourcesOf(w), nil
+}
+
+func (c *Controller) consumedInNamespaceOf(ctx context.Context, object client.Object) ([]source.Key, error) {
+	workloads, err := c.Scopes.Workloads.InNamespace(ctx, object.GetNamespace())
+	return sourcesOf(workloads...), err
+}
+
+func sourcesOf(workloads ...*workload.Workload) []source.Key {
+	var keys []source.Key
+	for _, w := range workloads {
+		for _, reference := range w.References() {
+			keys = append(keys, source.Key{Namespace: w.Key.Namespace, Source: reference.Source})
+		}
+	}
+	return keys
+}
+
+// Overtaken queues sources that another replica has recorded, and their consumers. That replica may have died after it marked a
+// change as delivered and before it restarted anything.
+func (c *Controller) Overtaken(keys ...source.Key) {
+	c.Wake(keys...)
+	for _, key := range keys {
+		c.Restarts.WakeConsumers(context.Background(), key)
+	}
+}

@@ -1,0 +1,145 @@
+// Package notifications sends messages about the requests of a namespace. It has its own queue, so no restart waits for a receiver.
+package notifications
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/notify"
+	"github.com/kick-dev/kick/internal/outbound"
+	"github.com/kick-dev/kick/internal/report"
+)
+
+// +kubebuilder:rbac:groups=kick.dev,resources=kicknotifications,verbs=get;list;watch
+// +kubebuilder:rbac:groups=kick.dev,resources=kicknotifications/status,verbs=patch
+// +kubebuilder:rbac:groups=kick.dev,resources=kickrequests,verbs=patch
+
+// Options is what whoever runs KICK permits to notifications.
+type Options struct {
+	// Hosts are those that messages may go to; without any, none is sent.
+	Hosts notify.Hosts
+	// Secrets may be used without the label that marks them.
+	Secrets map[types.NamespacedName]bool
+	// UserAgent is how messages introduce their sender.
+	UserAgent string
+}
+
+// lastMoment is for how long an attempt goes on that is under way when the manager ends. Its successor would make it again.
+const lastMoment = 2 * time.Second
+
+// Config is what the controller works with.
+type Config struct {
+	Client    client.Client
+	Sources   *source.Reader
+	Permitted Options
+	Metrics   *report.Metrics
+	Events    *report.Events
+	Now       func() time.Time
+}
+
+// Controller sends at most one message in each pass, since receivers limit their rate. Unsent messages are kept on the requests.
+type Controller struct {
+	Config
+	sender    *outbound.Sender
+	tellings  *tellings
+	receivers *receivers
+}
+
+// New returns a controller that remembers nothing yet.
+func New(config Config) *Controller {
+	return &Controller{Config: config, sender: outbound.New(config.Permitted.UserAgent), tellings: newTellings(), receivers: newReceivers()}
+}
+
+// Reconcile implements reconcile.TypedReconciler.
+func (r *Controller) Reconcile(ctx context.Context, name types.NamespacedName) (ctrl.Result, error) {
+	if ctx.Err() != nil {
+		return ctrl.Result{}, nil
+	}
+	ctx, end := outliving(ctx, lastMoment)
+	defer end()
+	present := &v1alpha1.KickNotification{}
+	if err := r.Client.Get(ctx, name, present); err != nil {
+		r.Metrics.NotificationsPending(r.tellings.forget(name))
+		return ctrl.Result{}, client.IgnoreNotFound(err)
+	}
+	t := &telling{Controller: r, notification: present, state: r.tellings.of(name)}
+	if err := t.gather(ctx); err != nil {
+		return ctrl.Result{}, err
+	}
+	endpoint, err := t.endpoint(ctx)
+	if err != nil {
+		return ctrl.Result{}, errors.Join(err, t.keep(ctx)) // What the status says of the receiver still holds.
+	}
+	verdict, err := t.tell(ctx, endpoint)
+	r.Metrics.NotificationsPending(r.tellings.pending(t.state, t.left()))
+	if err := errors.Join(err, r.save(ctx, present, verdict)); err != nil {
+		return ctrl.Result{}, err
+	}
+	return ctrl.Result{RequeueAfter: t.recheck()}, nil
+}
+
+// outliving returns a context that ends a moment after another one.
+func outliving(ctx context.Context, moment time.Duration) (context.Context, context.CancelFunc) {
+	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(moment, cancel) })
+	return longer, func() {
+		stop()
+		cancel()
+	}
+}
+
+// verdict is what the conditions of a notification say.
+type verdict struct {
+	reason, message string
+	// stalled is true where a person has to act, failing where the receiver takes no message at present.
+	stalled, failing bool
+	// pause is what the receiver has asked for.
+	pause *v1alpha1.NotificationPause
+}
+
+// inForce is the verdict on a notification with which all is well.
+var inForce = verdict{reason: v1alpha1.ReasonSucceeded, message: "messages are sent"}
+
+// save stores the conditions, if they have changed, and then says so.
+func (r *Controller) save(ctx context.Context, present *v1alpha1.KickNotification, v verdict) error {
+	changed := present.DeepCopy()
+	changed.Status.ObservedGeneration, changed.Status.Pause = present.Generation, v.pause
+	is := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
+	for _, c := range []struct {
+		kind   string
+		status bool
+	}{
+		{v1alpha1.ConditionReady, !v.stalled && !v.failing},
+		{v1alpha1.ConditionReconciling, v.failing},
+		{v1alpha1.ConditionStalled, v.stalled},
+	} {
+		meta.SetStatusCondition(&changed.Status.Conditions, metav1.Condition{
+			Type: c.kind, Status: is[c.status], Reason: v.reason, Message: v.message,
+			ObservedGeneration: present.Generation, LastTransitionTime: metav1.NewTime(r.Now().Truncate(time.Second)),
+		})
+	}
+	if equality.Semantic.DeepEqual(changed.Status, present.Status) {
+		return nil
+	}
+	patch := client.MergeFromWithOptions(present, client.MergeFromWithOptimisticLock{})
+	if err := r.Client.Status().Patch(ctx, changed, patch, client.FieldOwner(v1alpha1.FieldManager)); err != nil {
+		return fmt.Errorf("store the status of notification %s: %w", client.ObjectKeyFromObject(present), err)
+	}
+	before := meta.FindStatusCondition(present.Status.Conditions, v1alpha1.ConditionReady)
+	if before == nil || before.Reason != v.reason {
+		ctrl.LoggerFrom(ctx).Info("notification moved", "reason", v.reason, "message", v.message)
+		r.Events.NotificationMoved(changed, v.reason, v.message, v.stalled)
+	}
+	return nil
+}

@@ -1,0 +1,79 @@
+package notifications
+
+import (
+	"crypto/sha256"
+	"sync"
+	"time"
+
+	"k8s.io/utils/lru"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/notify"
+)
+
+// receiver is shared by all notifications that send to the same URL with the same headers: what it asks for concerns them all.
+type receiver struct {
+	mu    sync.Mutex
+	known notify.Receiver
+}
+
+func (r *receiver) shown() notify.Receiver {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.known
+}
+
+// take reports whether a message may go out now, and then has the next one wait for its turn.
+func (r *receiver) take(now time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.known.Gone || now.Before(r.known.Free()) {
+		return false
+	}
+	r.known = r.known.Busy(now)
+	return true
+}
+
+func (r *receiver) answered(outcome notify.Outcome, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.known = r.known.After(outcome, now)
+}
+
+// resume takes over a pause that a former manager has put on record.
+func (r *receiver) resume(pause *v1alpha1.NotificationPause) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.known == (notify.Receiver{}) {
+		r.known = notify.Paused(pause)
+	}
+}
+
+// tryAgain is for when somebody has changed how it is sent to.
+func (r *receiver) tryAgain(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.known = r.known.Afresh(now)
+}
+
+// maxReceivers bounds how many receivers are remembered: those that were used last.
+const maxReceivers = 1000
+
+// receivers finds a receiver by the digest of its endpoint.
+type receivers struct {
+	mu    sync.Mutex
+	known *lru.Cache
+}
+
+func newReceivers() *receivers { return &receivers{known: lru.New(maxReceivers)} }
+
+func (r *receivers) of(endpoint [sha256.Size]byte) *receiver {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if known, found := r.known.Get(endpoint); found {
+		return known.(*receiver)
+	}
+	made := &receiver{}
+	r.known.Add(endpoint, made)
+	return made
+}

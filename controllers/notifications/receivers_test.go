@@ -1,0 +1,280 @@
+package notifications
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// edit changes an object of the story.
+func edit[object client.Object](s *story, o object, name string, change func(object)) {
+	s.t.Helper()
+	if err := s.client.Get(s.t.Context(), types.NamespacedName{Namespace: "shop", Name: name}, o); err != nil {
+		s.t.Fatal(err)
+	}
+	change(o)
+	if err := s.client.Update(s.t.Context(), o); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// pause is the one that the notification has on record.
+func (s *story) pause() *v1alpha1.NotificationPause {
+	s.t.Helper()
+	present := &v1alpha1.KickNotification{}
+	if err := s.client.Get(s.t.Context(), notificationName, present); err != nil {
+		s.t.Fatal(err)
+	}
+	return present.Status.Pause
+}
+
+func TestABurstIsToldOneMessageASecond(t *testing.T) {
+	var requests []*v1alpha1.KickRequest
+	var want []string
+	for i := range 80 {
+		name := fmt.Sprintf("w%02d", i)
+		requests, want = append(requests, ended(name, time.Duration(i)*time.Millisecond)), append(want, name)
+	}
+	s := newStory(t, requests...)
+	for range 10 {
+		s.mustPass()
+	}
+	s.restart()
+	s.now = s.now.Add(time.Second)
+	s.finish()
+	s.told(want...)
+	for i := 1; i < len(s.at); i++ {
+		if pause := s.at[i].Sub(s.at[i-1]); pause < time.Second {
+			t.Fatalf("message %d came %s after the one before", i, pause)
+		}
+	}
+	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
+		t.Errorf("%+v", ready)
+	}
+}
+
+func TestAPauseThatTheReceiverAsksForHolds(t *testing.T) {
+	for name, meanwhile := range map[string]func(*story){
+		"for the next message": func(*story) {},
+		"for another notification": func(s *story) {
+			other := &v1alpha1.KickNotification{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "audit", CreationTimestamp: metav1.NewTime(storyBegins)},
+				Spec: v1alpha1.KickNotificationSpec{
+					Events: []v1alpha1.NotificationEvent{v1alpha1.NotifySucceeded}, SecretRef: v1alpha1.NotificationSecret{Name: "hook"},
+				},
+			}
+			if err := s.client.Create(s.t.Context(), other); err != nil {
+				s.t.Fatal(err)
+			}
+			if _, err := s.reconciler.Reconcile(s.t.Context(), client.ObjectKeyFromObject(other)); err != nil {
+				s.t.Fatal(err)
+			}
+		},
+		"for the next manager": (*story).restart,
+		"after the notification is changed": func(s *story) {
+			edit(s, &v1alpha1.KickNotification{}, "ops", func(n *v1alpha1.KickNotification) { n.Generation++ })
+		},
+		"after the Secret is annotated": func(s *story) {
+			edit(s, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Annotations = map[string]string{"seen": "1"} })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStory(t, ended("a", time.Minute), ended("b", 2*time.Minute))
+			s.ask(http.StatusTooManyRequests, "30")
+			asked := s.now
+			s.mustPass()
+			if ready := s.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing || !strings.Contains(ready.Message, "a pause of 30s") {
+				t.Errorf("%+v", ready)
+			}
+			s.answer(http.StatusOK)
+			s.now = asked.Add(29 * time.Second)
+			meanwhile(s)
+			s.mustPass()
+			s.told("a")
+			s.finish()
+			s.told("a", "a", "b")
+			if s.at[1].Before(asked.Add(30*time.Second)) || s.at[1].After(asked.Add(32*time.Second)) {
+				t.Errorf("sent again after %s", s.at[1].Sub(asked))
+			}
+			if pause := s.pause(); pause != nil {
+				t.Errorf("still on record: %+v", pause)
+			}
+		})
+	}
+}
+
+func TestAReceiverThatAsksForAWeekIsNamed(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute))
+	s.ask(http.StatusServiceUnavailable, "604800")
+	began := s.now
+	s.mustPass()
+	if ready := s.ready(); !strings.Contains(ready.Message, "asks for a pause of 7d, of which KICK keeps 60m") {
+		t.Errorf("%+v", ready)
+	}
+	s.answer(http.StatusOK)
+	s.finish()
+	s.told("a", "a")
+	if waited := s.at[1].Sub(began); waited != time.Hour {
+		t.Errorf("it waited %s", waited)
+	}
+}
+
+func TestNothingIsSentToAReceiverThatIsGone(t *testing.T) {
+	for name, mend := range map[string]func(*story){
+		"until the notification is changed": func(s *story) {
+			edit(s, &v1alpha1.KickNotification{}, "ops", func(n *v1alpha1.KickNotification) { n.Generation++ })
+		},
+		"until the Secret is changed": func(s *story) {
+			edit(s, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Data["headers"] = []byte("X-Channel: new") })
+		},
+		"until the notification is made anew": func(s *story) {
+			n := &v1alpha1.KickNotification{}
+			if err := s.client.Get(s.t.Context(), notificationName, n); err != nil {
+				s.t.Fatal(err)
+			}
+			if err := s.client.Delete(s.t.Context(), n); err != nil {
+				s.t.Fatal(err)
+			}
+			s.mustPass()
+			n.ResourceVersion, n.Status = "", v1alpha1.KickNotificationStatus{}
+			if err := s.client.Create(s.t.Context(), n); err != nil {
+				s.t.Fatal(err)
+			}
+		},
+	} {
+		for _, restarted := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, restarted %t", name, restarted), func(t *testing.T) {
+				s := newStory(t, ended("a", time.Minute))
+				s.answer(http.StatusGone)
+				s.finish()
+				said := s.ready()
+				if said.Reason != v1alpha1.ReasonReceiverGone || !strings.Contains(said.Message, "status 410") {
+					t.Errorf("%+v", said)
+				}
+				s.answer(http.StatusOK)
+				if err := s.client.Create(t.Context(), ended("b", 2*time.Minute)); err != nil {
+					t.Fatal(err)
+				}
+				if restarted {
+					s.restart()
+				}
+				s.now = s.now.Add(time.Hour)
+				s.finish()
+				edit(s, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Annotations = map[string]string{"seen": "1"} })
+				s.finish()
+				s.told("a")
+				if still := s.ready(); still != said {
+					t.Errorf("%+v, before: %+v", still, said)
+				}
+				mend(s)
+				s.finish()
+				s.told("a", "a", "b")
+				if ready := s.ready(); ready.Status != metav1.ConditionTrue || s.pause() != nil {
+					t.Errorf("%+v, %+v", ready, s.pause())
+				}
+			})
+		}
+	}
+}
+
+func TestAPauseOnRecordOutlivesAFailedRead(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute))
+	s.answer(http.StatusGone)
+	s.finish()
+	s.restart()
+	reader := s.reconciler.Client
+	s.reconciler.Client = interceptor.NewClient(s.client, interceptor.Funcs{Get: func(
+		ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption,
+	) error {
+		if _, ok := object.(*corev1.Secret); ok {
+			return errors.New("the server is currently unable to handle the request")
+		}
+		return c.Get(ctx, key, object, options...)
+	}})
+	if err := s.pass(); err == nil {
+		t.Fatal("the Secret was read")
+	}
+	s.reconciler.Client = reader
+	s.finish()
+	s.told("a")
+}
+
+// A firewall may mind a word in a message, and a chat the person whom it is about.
+func TestAMessageThatIsRefusedDoesNotHoldUpTheOthers(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute), ended("b", 2*time.Minute), ended("c", 3*time.Minute))
+	s.refused = "a"
+	began := s.now
+	for len(s.attempts()) < 5 {
+		s.mustPass()
+	}
+	s.told("a", "b", "c", "a", "a")
+	if waited := s.at[2].Sub(began); waited > 3*time.Second {
+		t.Errorf("the others waited %s", waited)
+	}
+	if ready := s.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing || !strings.Contains(ready.Message, "403") {
+		t.Errorf("%+v", ready)
+	}
+	s.refused = ""
+	s.finish()
+	s.told("a", "b", "c", "a", "a", "a")
+	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
+		t.Errorf("%+v", ready)
+	}
+}
+
+func TestAReceiverThatRefusesEverythingIsAskedLessAndLess(t *testing.T) {
+	var requests []*v1alpha1.KickRequest
+	for i := range 20 {
+		requests = append(requests, ended(fmt.Sprintf("w%02d", i), time.Duration(i)*time.Millisecond))
+	}
+	s := newStory(t, requests...)
+	s.answer(http.StatusNotFound)
+	for end := s.now.Add(5 * time.Hour); s.now.Before(end); {
+		s.mustPass()
+	}
+	if tried := len(s.attempts()); tried > 8+5*12+1 {
+		t.Errorf("%d attempts in five hours", tried)
+	}
+	s.answer(http.StatusOK)
+	tried := len(s.attempts())
+	s.finish()
+	if told := len(s.attempts()) - tried; told != 20 {
+		t.Errorf("%d messages arrived, of 20", told)
+	}
+}
+
+func TestWhatTheReceiverFindsFaultWithIsGivenUp(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute))
+	s.answer(http.StatusUnprocessableEntity)
+	s.finish()
+	s.told("a", "a", "a", "a", "a")
+	if ready := s.ready(); !strings.HasSuffix(ready.Message, "the message was given up") {
+		t.Errorf("%+v", ready)
+	}
+}
+
+// The answer is on its way when the manager is told to end. Its successor is not to send the message again.
+func TestAMessageThatIsUnderWayAtTheEndOfAManagerIsNotRepeated(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute))
+	ctx, end := context.WithCancel(t.Context())
+	s.arrived = end
+	if _, err := s.reconciler.Reconcile(ctx, notificationName); err != nil {
+		t.Fatal(err)
+	}
+	s.arrived = nil
+	s.restart()
+	s.finish()
+	s.told("a")
+}

@@ -1,0 +1,357 @@
+package notifications
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/notify"
+	"github.com/kick-dev/kick/internal/report"
+	"github.com/kick-dev/kick/internal/testing/counters"
+)
+
+func TestEndsAreToldInOrderAndOnce(t *testing.T) {
+	s := newStory(t, ended("c", 3*time.Minute), ended("a", time.Minute), ended("b", 2*time.Minute), ended("before", -time.Second))
+	s.mustPass()
+	s.restart()
+	s.finish()
+	s.restart()
+	s.finish()
+	s.told("a", "b", "c")
+}
+
+func TestAFailureIsTriedAgainAfterAPauseAndHoldsTheOrder(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute), ended("b", 2*time.Minute))
+	s.answer(http.StatusInternalServerError)
+	began := s.now
+	s.mustPass()
+	s.mustPass()
+	s.mustPass()
+	s.told("a", "a", "a")
+	if waited := s.now.Sub(began); waited != 7*time.Second {
+		t.Errorf("it waited %s, want 1 s, 2 s, 4 s", waited)
+	}
+	if ready := s.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing {
+		t.Errorf("%+v", ready)
+	}
+	s.now = s.now.Add(-time.Second) // Woken by something else before the pause is over.
+	s.mustPass()
+	s.told("a", "a", "a")
+	s.answer(http.StatusOK)
+	s.finish()
+	s.told("a", "a", "a", "a", "b")
+	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
+		t.Errorf("%+v", ready)
+	}
+}
+
+func TestWhatCouldNotBeToldOutlivesTheStatusAndTheManager(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute), ended("b", 2*time.Minute))
+	s.answer(http.StatusBadGateway)
+	s.mustPass()
+	for _, name := range []string{"a", "b"} {
+		request := ended(name, 0)
+		if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(request), request); err != nil {
+			t.Fatal(err)
+		}
+		request.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}
+		if err := s.client.Status().Update(t.Context(), request); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.answer(http.StatusOK)
+	s.restart()
+	s.finish()
+	s.told("a", "a", "b")
+}
+
+func TestAnEndThatWasSeenIsToldThoughTheRequestIsOpenAgain(t *testing.T) {
+	request := ended("a", time.Minute)
+	end := *notify.End(request)
+	request.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}
+	s := newStory(t, request)
+	s.reconciler.tellings.of(notificationName).see(request.UID, end)
+	s.mustPass()
+	s.mustPass()
+	s.told("a")
+}
+
+// Many requests end together, and the watch tells of an end only after it was found on the request and told.
+func TestAnEndThatIsSeenAfterItWasToldIsNotToldAgain(t *testing.T) {
+	request := ended("a", time.Minute)
+	s := newStory(t, request)
+	s.mustPass()
+	s.reconciler.tellings.of(notificationName).see(request.UID, *notify.End(request))
+	s.mustPass()
+	if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(request), request); err != nil {
+		t.Fatal(err)
+	}
+	request.Status.CompletedAt = new(metav1.NewMicroTime(storyBegins.Add(2 * time.Minute)))
+	if err := s.client.Status().Update(t.Context(), request); err != nil {
+		t.Fatal(err)
+	}
+	s.mustPass()
+	s.mustPass()
+	s.told("a", "a")
+}
+
+// A request keeps four messages. A workload that is restarted more often while the receiver is away has more to tell.
+func TestWhatARequestHasNoRoomForCountsAsGivenUp(t *testing.T) {
+	request := ended("a", 6*time.Minute)
+	s := newStory(t, request)
+	registry := prometheus.NewRegistry()
+	registered, err := report.NewMetrics(registry)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.reconciler.Metrics = registered
+	for minute := range 5 {
+		s.reconciler.tellings.of(notificationName).see(request.UID, *notify.End(ended("a", time.Duration(minute+1)*time.Minute)))
+	}
+	s.answer(http.StatusBadGateway)
+	s.mustPass()
+	s.answer(http.StatusOK)
+	s.finish()
+	s.told("a", "a", "a", "a", "a")
+	got := counters.ByOutcome(t, registry, "kick_notifications_total")
+	if got[report.MessageDelivered] != 4 || got[report.MessageDropped] != 2 {
+		t.Errorf("of 6 messages: %v", got)
+	}
+}
+
+func TestWhatIsTooOldIsGivenUp(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute), ended("b", 20*time.Hour))
+	s.now = storyBegins.Add(notify.MaxAge + time.Hour)
+	s.mustPass()
+	s.told("b")
+}
+
+// Who sets up a notification because restarts have been waiting for days is told of them.
+func TestWhatStillWaitsIsToldHoweverLongItHas(t *testing.T) {
+	waits := ended("a", 0)
+	waits.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{{
+		Type: v1alpha1.ConditionRestarted, Status: metav1.ConditionUnknown, Reason: v1alpha1.ReasonOutsideSchedule,
+		LastTransitionTime: metav1.NewTime(storyBegins.Add(-3 * 24 * time.Hour)),
+	}}}
+	s := newStory(t, waits)
+	notification := &v1alpha1.KickNotification{}
+	if err := s.client.Get(t.Context(), notificationName, notification); err != nil {
+		t.Fatal(err)
+	}
+	notification.Spec.Events = []v1alpha1.NotificationEvent{v1alpha1.NotifyWaitingTooLong}
+	if err := s.client.Update(t.Context(), notification); err != nil {
+		t.Fatal(err)
+	}
+	s.mustPass()
+	s.mustPass()
+	s.told("a")
+}
+
+// Each wait is told once, also to who finds that the threshold is not right and changes it.
+func TestAnotherThresholdTellsNothingAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		answer int
+		want   []string
+	}{
+		"what was told":         {http.StatusOK, []string{"a", "b"}},
+		"what could not be yet": {http.StatusBadGateway, []string{"a", "a", "b"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var requests []*v1alpha1.KickRequest
+			for i, name := range []string{"a", "b"} {
+				waits := ended(name, 0)
+				waits.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{{
+					Type: v1alpha1.ConditionRestarted, Status: metav1.ConditionUnknown, Reason: v1alpha1.ReasonOutsideSchedule,
+					LastTransitionTime: metav1.NewTime(storyBegins.Add(time.Duration(i) * time.Minute)),
+				}}}
+				requests = append(requests, waits)
+			}
+			s := newStory(t, requests...)
+			s.now = storyBegins.Add(2 * time.Hour)
+			s.answer(c.answer)
+			for _, threshold := range []time.Duration{time.Hour, 30 * time.Minute, 90 * time.Minute} {
+				notification := &v1alpha1.KickNotification{}
+				if err := s.client.Get(t.Context(), notificationName, notification); err != nil {
+					t.Fatal(err)
+				}
+				notification.Generation++
+				notification.Spec.Events = []v1alpha1.NotificationEvent{v1alpha1.NotifyWaitingTooLong}
+				notification.Spec.WaitingThreshold = &metav1.Duration{Duration: threshold}
+				if err := s.client.Update(t.Context(), notification); err != nil {
+					t.Fatal(err)
+				}
+				s.mustPass()
+				s.answer(http.StatusOK)
+			}
+			s.told(c.want...)
+		})
+	}
+}
+
+// While a receiver that fails is given a pause, a request waits too long, and ends before the next attempt.
+func TestAWaitThatBecomesTooLongDuringAPauseIsTold(t *testing.T) {
+	waits := ended("b", 0)
+	waits.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{{
+		Type: v1alpha1.ConditionRestarted, Status: metav1.ConditionUnknown, Reason: v1alpha1.ReasonOutsideSchedule,
+		LastTransitionTime: metav1.NewTime(storyBegins.Add(9 * time.Minute)),
+	}}}
+	s := newStory(t, ended("a", time.Minute), waits)
+	notification := &v1alpha1.KickNotification{}
+	if err := s.client.Get(t.Context(), notificationName, notification); err != nil {
+		t.Fatal(err)
+	}
+	notification.Spec.Events = append(notification.Spec.Events, v1alpha1.NotifyWaitingTooLong)
+	if err := s.client.Update(t.Context(), notification); err != nil {
+		t.Fatal(err)
+	}
+	s.answer(http.StatusBadGateway)
+	end := storyBegins.Add(71 * time.Minute)
+	for s.now.Before(end) {
+		s.mustPass()
+	}
+	failed := s.attempts()
+	if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(waits), waits); err != nil {
+		t.Fatal(err)
+	}
+	waits.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseNoLongerRequired}
+	if err := s.client.Status().Update(t.Context(), waits); err != nil {
+		t.Fatal(err)
+	}
+	s.answer(http.StatusOK)
+	s.now = end.Add(10 * time.Minute)
+	s.finish()
+	if told := s.attempts()[len(failed):]; len(told) != 2 || !strings.HasPrefix(told[1], "b-WaitingTooLong-") {
+		t.Errorf("told %v", told)
+	}
+}
+
+// A message may repeat what another webhook said about the stamp, in whatever characters.
+func TestNoCharacterKeepsAMessageFromBeingKept(t *testing.T) {
+	request := ended("a", time.Minute)
+	request.Status.Phase = v1alpha1.PhaseFailed
+	request.Status.Conditions = []metav1.Condition{{
+		Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonRolloutFailed, Message: "no rollouts today \U0001FAE9\x7f",
+	}}
+	s := newStory(t, request, ended("b", 2*time.Minute))
+	s.answer(http.StatusBadGateway)
+	if err := s.pass(); err != nil {
+		t.Error(err)
+	}
+	s.answer(http.StatusOK)
+	s.finish()
+	s.told("a", "a", "b")
+}
+
+func TestWhatWasToldIsNotToldAgainBecauseItCannotBeRecorded(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute))
+	s.refuse = errors.New("the API server is away")
+	for range 3 {
+		if err := s.pass(); err == nil {
+			t.Error("no error")
+		}
+	}
+	s.told("a")
+	s.refuse = nil
+	s.mustPass()
+	s.restart()
+	s.mustPass()
+	s.told("a")
+}
+
+func TestAChangedSecretIsTriedAtOnce(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute))
+	s.answer(http.StatusUnauthorized)
+	for range 8 {
+		s.mustPass()
+	}
+	count := len(s.attempts())
+	s.now = s.now.Add(-time.Minute)
+	s.mustPass()
+	if len(s.attempts()) != count {
+		t.Fatal("it did not wait")
+	}
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "hook"}}
+	if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(secret), secret); err != nil {
+		t.Fatal(err)
+	}
+	secret.Data["headers"] = []byte("Authorization: Bearer right")
+	if err := s.client.Update(t.Context(), secret); err != nil {
+		t.Fatal(err)
+	}
+	s.answer(http.StatusOK)
+	s.mustPass()
+	if len(s.attempts()) != count+1 {
+		t.Error("it waited on")
+	}
+}
+
+func TestASecretThatIsPermittedByNameNeedsNoLabel(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute))
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "hook"}}
+	if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(secret), secret); err != nil {
+		t.Fatal(err)
+	}
+	secret.Labels = nil
+	if err := s.client.Update(t.Context(), secret); err != nil {
+		t.Fatal(err)
+	}
+	s.mustPass()
+	s.told()
+	if ready := s.ready(); ready.Reason != v1alpha1.ReasonSecretNotPermitted {
+		t.Errorf("%+v", ready)
+	}
+	s.reconciler.Permitted.Secrets = map[types.NamespacedName]bool{{Namespace: "shop", Name: "hook"}: true}
+	s.mustPass()
+	s.told("a")
+}
+
+// What was wrong with a Secret is no longer said once it is mended, also where the API server did not answer at the first look.
+func TestAMendedSecretIsReadAgainAfterAFailedRead(t *testing.T) {
+	s := newStory(t)
+	secret := &corev1.Secret{}
+	if err := s.client.Get(t.Context(), client.ObjectKey{Namespace: "shop", Name: "hook"}, secret); err != nil {
+		t.Fatal(err)
+	}
+	good := secret.Data["url"]
+	write := func(url []byte) {
+		t.Helper()
+		secret.Data["url"] = url
+		if err := s.client.Update(t.Context(), secret); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write([]byte("nonsense"))
+	s.mustPass()
+	if ready := s.ready(); ready.Reason != v1alpha1.ReasonSecretInvalid {
+		t.Fatalf("%+v", ready)
+	}
+	write(good)
+	away := true
+	s.reconciler.Client = interceptor.NewClient(s.client, interceptor.Funcs{Get: func(
+		ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption,
+	) error {
+		if _, ok := object.(*corev1.Secret); ok && away {
+			return errors.New("the server is currently unable to handle the request")
+		}
+		return c.Get(ctx, key, object, options...)
+	}})
+	if err := s.pass(); err == nil {
+		t.Fatal("the Secret was not read")
+	}
+	away = false
+	s.mustPass()
+	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
+		t.Errorf("%+v", ready)
+	}
+}

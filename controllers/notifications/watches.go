@@ -1,0 +1,104 @@
+package notifications
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/notify"
+)
+
+// notificationWorkers is to how many receivers messages are sent at the same time: the slowness of one is not that of all.
+const notificationWorkers = 8
+
+type rule = queue.Rule[types.NamespacedName]
+
+// Loop describes the controller and its watches.
+func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
+	collected := priorityqueue.AddOpts{After: time.Second} // A Secret that is written all the time costs one read a second.
+	return queue.Loop[types.NamespacedName]{
+		Name: "kicknotification", Workers: notificationWorkers, Reconciler: queue.RetryRaces(r.Reconcile),
+		LogValues: func(name types.NamespacedName) []any { return []any{"notification", name.String()} },
+		Watches: slices.Concat(
+			rule{Keys: itself, Matters: queue.Respecified}.On(&v1alpha1.KickNotification{}),
+			rule{Keys: r.usersOfSecret, Matters: queue.Written, SkipInitial: true, Updates: collected}.On(source.Metadata(v1alpha1.Secret)),
+			[]queue.Watch[types.NamespacedName]{{Object: &v1alpha1.KickRequest{}, Handler: r.notificationsOfRequest()}},
+		),
+	}
+}
+
+func itself(_ context.Context, object client.Object) ([]types.NamespacedName, error) {
+	return []types.NamespacedName{client.ObjectKeyFromObject(object)}, nil
+}
+
+func (r *Controller) usersOfSecret(ctx context.Context, secret client.Object) ([]types.NamespacedName, error) {
+	var names []types.NamespacedName
+	for _, n := range r.notificationsIn(ctx, secret.GetNamespace()) {
+		if n.Spec.SecretRef.Name == secret.GetName() {
+			names = append(names, client.ObjectKeyFromObject(&n))
+		}
+	}
+	return names, nil
+}
+
+// notificationsOfRequest tells the notifications of a namespace about a request that appears, moves on, or goes. An end is
+// remembered, since the request may be open again by the time that there is a worker for it.
+func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.Object, types.NamespacedName] {
+	add := func(ctx context.Context, request *v1alpha1.KickRequest, ended *notify.Event, q queue.Queue[types.NamespacedName]) {
+		for _, n := range r.notificationsIn(ctx, request.Namespace) {
+			name := client.ObjectKeyFromObject(&n)
+			if ended != nil {
+				r.tellings.of(name).see(request.UID, *ended)
+			}
+			q.Add(name)
+		}
+	}
+	return handler.TypedFuncs[client.Object, types.NamespacedName]{
+		CreateFunc: func(ctx context.Context, e event.TypedCreateEvent[client.Object], q queue.Queue[types.NamespacedName]) {
+			if request, ok := e.Object.(*v1alpha1.KickRequest); ok {
+				add(ctx, request, nil, q)
+			}
+		},
+		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q queue.Queue[types.NamespacedName]) {
+			before, _ := e.ObjectOld.(*v1alpha1.KickRequest)
+			after, _ := e.ObjectNew.(*v1alpha1.KickRequest)
+			if before == nil || after == nil || !movedOn(before, after) {
+				return
+			}
+			end := notify.End(after)
+			if former := notify.End(before); end != nil && former != nil && former.ID == end.ID {
+				end = nil
+			}
+			add(ctx, after, end, q)
+		},
+		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[client.Object], q queue.Queue[types.NamespacedName]) {
+			if request, ok := e.Object.(*v1alpha1.KickRequest); ok {
+				add(ctx, request, nil, q) // What could not be told goes with it.
+			}
+		},
+	}
+}
+
+// movedOn tells whether there may be something else to tell about a request.
+func movedOn(before, after *v1alpha1.KickRequest) bool {
+	return before.Status.Phase != after.Status.Phase || !before.Status.OpenSince().Equal(after.Status.OpenSince()) ||
+		!before.Status.CompletedAt.Equal(after.Status.CompletedAt)
+}
+
+func (r *Controller) notificationsIn(ctx context.Context, namespace string) []v1alpha1.KickNotification {
+	var list v1alpha1.KickNotificationList
+	if err := r.Client.List(ctx, &list, client.InNamespace(namespace)); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "list the notifications of a namespace", "namespace", namespace)
+	}
+	return list.Items
+}

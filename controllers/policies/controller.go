@@ -1,0 +1,170 @@
+// Package policies reports on KickPolicies. It enforces nothing: the other controllers read the policies whenever they decide.
+package policies
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/report"
+)
+
+// samplePeriod is the shortest time between two writes of a policy's counts.
+const samplePeriod = time.Minute
+
+// Controller writes the status of policies. It has one worker.
+type Controller struct {
+	queue.Waker[types.NamespacedName]
+
+	Client client.Client
+	Scopes *facts.Scopes
+	Tools  Tools
+	Events *report.Events
+	Now    func() time.Time
+
+	// sampled is when the counts of each policy were taken.
+	sampled map[types.NamespacedName]time.Time
+}
+
+func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (ctrl.Result, error) {
+	present := &v1alpha1.KickPolicy{}
+	if err := r.Client.Get(ctx, name, present); err != nil {
+		delete(r.sampled, name)
+		return ctrl.Result{}, client.IgnoreNotFound(err)
+	}
+	parsed, faults := policy.Parse(present)
+	status := *present.Status.DeepCopy()
+	r.conditions(ctx, &status, present, parsed, faults)
+	again := r.foretell(&status, parsed)
+	result, err := r.count(ctx, &status, present, parsed)
+	if again > 0 && (result.RequeueAfter == 0 || again < result.RequeueAfter) {
+		result.RequeueAfter = again
+	}
+	if err != nil || equality.Semantic.DeepEqual(status, present.Status) {
+		return result, err
+	}
+	changed := present.DeepCopy()
+	changed.Status = status
+	patch := client.MergeFromWithOptions(present, client.MergeFromWithOptimisticLock{})
+	if err := r.Client.Status().Patch(ctx, changed, patch, client.FieldOwner(v1alpha1.FieldManager)); err != nil {
+		return ctrl.Result{}, fmt.Errorf("store the status of policy %s: %w", name, err)
+	}
+	r.announce(present, changed)
+	return result, nil
+}
+
+// announce reports a policy that is in force again, or not any more. That a new one is in force goes without saying.
+func (r *Controller) announce(old, stored *v1alpha1.KickPolicy) {
+	before := meta.FindStatusCondition(old.Status.Conditions, v1alpha1.ConditionReady)
+	after := meta.FindStatusCondition(stored.Status.Conditions, v1alpha1.ConditionReady)
+	stalled := meta.IsStatusConditionTrue(stored.Status.Conditions, v1alpha1.ConditionStalled)
+	if before == nil && stalled || before != nil && before.Reason != after.Reason {
+		r.Events.PolicyMoved(stored, after.Reason, after.Message, stalled)
+	}
+}
+
+// conditions derives the trio from the faults and the spec.
+func (r *Controller) conditions(
+	ctx context.Context, status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, parsed policy.Policy, faults field.ErrorList,
+) {
+	ready, stalled := metav1.ConditionTrue, metav1.ConditionFalse
+	reason, message := v1alpha1.ReasonSucceeded, "the policy is in force"
+	switch {
+	case present.Namespace == r.Scopes.Reserved:
+		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
+		reason, message = v1alpha1.ReasonReservedNamespace, "KICK does not manage its own namespace; move the policy to another one"
+	case len(faults) > 0:
+		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
+		reason, message = v1alpha1.ReasonSelectorInvalid, faults.ToAggregate().Error()
+		if parsed.SelectorsValid {
+			reason = v1alpha1.ReasonScheduleInvalid
+		}
+	case !present.Spec.Suspend && !present.Spec.DryRun && parsed.Schedule.NextOpening(r.Now()).Never:
+		reason = v1alpha1.ReasonNeverOpens
+		message = "the policy is in force, and its schedule does not open within the next 366 days: " +
+			"restarts wait until spec.schedule is changed"
+	case present.Spec.DryRun && !present.Spec.Suspend:
+		message = "the policy is in force as a dry run: it restarts nothing"
+	case present.Spec.Suspend:
+		reason, message = v1alpha1.ReasonSuspended, "changes are observed, restarts wait until spec.suspend is false"
+	case r.lacksProvider(ctx, parsed):
+		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
+		reason, message = v1alpha1.ReasonProviderUnavailable, gitops.NotInstalled(parsed.Provider)
+	}
+	status.ObservedGeneration = present.Generation
+	for _, condition := range []metav1.Condition{
+		{Type: v1alpha1.ConditionReady, Status: ready},
+		{Type: v1alpha1.ConditionReconciling, Status: metav1.ConditionFalse},
+		{Type: v1alpha1.ConditionStalled, Status: stalled},
+	} {
+		condition.Reason, condition.Message = reason, message
+		r.set(status, present, condition)
+	}
+}
+
+func (r *Controller) set(status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, condition metav1.Condition) {
+	condition.ObservedGeneration = present.Generation
+	condition.LastTransitionTime = metav1.NewTime(r.Now().Truncate(time.Second))
+	meta.SetStatusCondition(&status.Conditions, condition)
+}
+
+// maxOpenings is how many openings the status lists.
+const maxOpenings = 3
+
+// foretell lists the next openings of the schedule, and returns after what time to do so again: when the first of them has begun, and
+// daily, since the clock may be set, and openings come within sight.
+func (r *Controller) foretell(status *v1alpha1.KickPolicyStatus, parsed policy.Policy) time.Duration {
+	status.NextOpenings = nil
+	if len(parsed.Schedule.Windows()) == 0 {
+		return 0
+	}
+	now := r.Now()
+	again := 24 * time.Hour
+	for i, span := range parsed.Schedule.Upcoming(now, maxOpenings) {
+		opening := v1alpha1.Opening{From: span.From.Format(time.RFC3339)}
+		if !span.To.IsZero() {
+			opening.Until = span.To.Format(time.RFC3339)
+		}
+		status.NextOpenings = append(status.NextOpenings, opening)
+		if i == 0 {
+			again = min(again, max(span.From.Sub(now), time.Second))
+		}
+	}
+	return again
+}
+
+// count samples how many workloads and sources the policy covers: at once for a new generation, and otherwise no more
+// often than once in a samplePeriod.
+func (r *Controller) count(
+	ctx context.Context, status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, parsed policy.Policy,
+) (ctrl.Result, error) {
+	name := client.ObjectKeyFromObject(present)
+	fresh := present.Status.ObservedGeneration == present.Generation
+	if wait := r.sampled[name].Add(samplePeriod).Sub(r.Now()); fresh && wait > 0 {
+		return ctrl.Result{RequeueAfter: wait}, nil
+	}
+	found, err := r.survey(ctx, present.Namespace, parsed)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	if r.sampled == nil {
+		r.sampled = map[types.NamespacedName]time.Time{}
+	}
+	r.sampled[name] = r.Now()
+	status.MatchedWorkloads, status.ObservedSources = &found.workloads, &found.sources
+	r.setExclusive(status, present, found.shared)
+	return ctrl.Result{}, nil
+}

@@ -1,0 +1,75 @@
+// Package queue says when a controller looks at a key, and when it looks again. It knows none of the controllers.
+package queue
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/go-logr/logr"
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	ctrlsource "sigs.k8s.io/controller-runtime/pkg/source"
+)
+
+// Queue holds the keys of one controller. It hands a key to one worker at a time.
+type Queue[K comparable] = workqueue.TypedRateLimitingInterface[K]
+
+// Loop describes a controller. A manager runs it in a cluster; the random histories run it on a queue of their own.
+type Loop[K comparable] struct {
+	// Name labels the controller in logs and metrics.
+	Name    string
+	Workers int
+	// LogValues names a key in each log line.
+	LogValues  func(K) []any
+	Reconciler reconcile.TypedReconciler[K]
+	Watches    []Watch[K]
+	// Waker is nil for a controller that only its watches wake.
+	Waker *Waker[K]
+}
+
+// AddTo has the manager run the controller while it leads.
+func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
+	log := mgr.GetLogger().WithValues("controller", l.Name)
+	b := builder.TypedControllerManagedBy[K](mgr).Named(l.Name).WithOptions(controller.TypedOptions[K]{
+		MaxConcurrentReconciles: l.Workers,
+		RateLimiter:             Retries[K](),
+		LogConstructor: func(key *K) logr.Logger {
+			if key == nil {
+				return log
+			}
+			return log.WithValues(l.LogValues(*key)...)
+		},
+	})
+	if l.Waker != nil {
+		b = b.WatchesRawSource(ctrlsource.TypedFunc[K](l.Waker.Start))
+	}
+	for _, watch := range l.Watches {
+		b = b.WatchesRawSource(ctrlsource.TypedKind(mgr.GetCache(), watch.Object, watch.Handler))
+	}
+	if err := b.Complete(l.Reconciler); err != nil {
+		return fmt.Errorf("add the %s controller: %w", l.Name, err)
+	}
+	return nil
+}
+
+// Waker queues keys without an event of a watch.
+type Waker[K comparable] struct{ queue atomic.Pointer[Queue[K]] }
+
+// Start connects the waker to the queue of its controller.
+func (w *Waker[K]) Start(_ context.Context, queue Queue[K]) error {
+	w.queue.Store(&queue)
+	return nil
+}
+
+// Wake queues the keys. It does nothing before Start, since a controller begins by looking at every key.
+func (w *Waker[K]) Wake(keys ...K) {
+	if queue := w.queue.Load(); queue != nil {
+		for _, key := range keys {
+			(*queue).Add(key)
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package queue
+
+import (
+	"context"
+	"maps"
+
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+)
+
+// Watch passes the events of one kind of object to a handler.
+type Watch[K comparable] struct {
+	Object  client.Object
+	Handler handler.TypedEventHandler[client.Object, K]
+}
+
+// Rule queues keys when an object appears, goes, or is updated in a way that matters.
+type Rule[K comparable] struct {
+	// Keys returns the keys that an object concerns. Keys that come with an error are queued too.
+	Keys func(context.Context, client.Object) ([]K, error)
+	// Matters selects the updates.
+	Matters func(before, after client.Object) bool
+	// SkipInitial ignores the objects of the first list, for keys that another watch queues at the start. A cluster is full of such
+	// objects, and a queue keeps the size that it once had.
+	SkipInitial bool
+	// Updates is the priority or delay of the keys of an update.
+	Updates priorityqueue.AddOpts
+	// Seen, if set, is shown the object of every event before any key is queued.
+	Seen func(object client.Object, deleted bool)
+}
+
+// On applies the rule to the kinds of the objects.
+func (r Rule[K]) On(objects ...client.Object) []Watch[K] {
+	watches := make([]Watch[K], len(objects))
+	for i, object := range objects {
+		watches[i] = Watch[K]{Object: object, Handler: r.Handler()}
+	}
+	return watches
+}
+
+// Handler returns the event handler that follows the rule.
+func (r Rule[K]) Handler() handler.TypedFuncs[client.Object, K] {
+	if r.Seen == nil {
+		r.Seen = func(client.Object, bool) {}
+	}
+	return handler.TypedFuncs[client.Object, K]{
+		CreateFunc: func(ctx context.Context, e event.TypedCreateEvent[client.Object], q Queue[K]) {
+			r.Seen(e.Object, false)
+			if !r.SkipInitial || !e.IsInInitialList {
+				r.add(ctx, e.Object, q, priorityqueue.AddOpts{})
+			}
+		},
+		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q Queue[K]) {
+			r.Seen(e.ObjectNew, false)
+			if r.Matters(e.ObjectOld, e.ObjectNew) {
+				r.add(ctx, e.ObjectOld, q, r.Updates)
+				r.add(ctx, e.ObjectNew, q, r.Updates)
+			}
+		},
+		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[client.Object], q Queue[K]) {
+			r.Seen(e.Object, true)
+			r.add(ctx, e.Object, q, priorityqueue.AddOpts{})
+		},
+	}
+}
+
+func (r Rule[K]) add(ctx context.Context, object client.Object, q Queue[K], options priorityqueue.AddOpts) {
+	keys, err := r.Keys(ctx, object)
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "find the keys that an object concerns", "object", client.ObjectKeyFromObject(object).String())
+	}
+	if prioritized, ok := q.(priorityqueue.PriorityQueue[K]); ok {
+		prioritized.AddWithOpts(options, keys...)
+		return
+	}
+	for _, key := range keys {
+		q.AddAfter(key, options.After)
+	}
+}
+
+// Written reports whether an update is more than a resync.
+func Written(before, after client.Object) bool {
+	return before.GetResourceVersion() != after.GetResourceVersion()
+}
+
+// Respecified reports whether the spec or the labels changed. The UID counts too: an object that was recreated while the watch was
+// down arrives as an update, possibly with the same generation.
+func Respecified(before, after client.Object) bool {
+	return before.GetUID() != after.GetUID() || before.GetGeneration() != after.GetGeneration() || Relabelled(before, after)
+}
+
+// Relabelled reports whether the labels changed.
+func Relabelled(before, after client.Object) bool {
+	return !maps.Equal(before.GetLabels(), after.GetLabels())
+}

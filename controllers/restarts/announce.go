@@ -1,0 +1,90 @@
+package restarts
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/report"
+)
+
+// announce reports a stored change of status in traces, metrics, events and the log.
+func (p *pass) announce(ctx context.Context, old, stored *v1alpha1.KickRequest, now time.Time) {
+	target, phase := p.gathering.Workload, stored.Status.Phase
+	p.Traces.Moved(&p.attempts.waits, old, stored, now)
+	if restarted := begun(old, stored, p.attempts.issued, target.Stamp()); restarted != nil {
+		p.Metrics.Restarted(target.Key.Kind, report.OutcomeStamped)
+		p.Events.Kicked(target.Object(), restarted)
+	}
+	before := meta.FindStatusCondition(old.Status.Conditions, v1alpha1.ConditionReady)
+	after := meta.FindStatusCondition(stored.Status.Conditions, v1alpha1.ConditionReady)
+	moved := before == nil || before.Reason != after.Reason || old.Status.Phase != phase
+	dryRun := after.Reason == v1alpha1.ReasonDryRun
+	if dryRun && (moved || !equality.Semantic.DeepEqual(old.Status.Causes, stored.Status.Causes)) {
+		p.Events.DryRun(target.Object(), stored)
+	}
+	if !moved {
+		return
+	}
+	ctrl.LoggerFrom(ctx).Info("request moved", "from", string(old.Status.Phase), "to", string(phase),
+		"reason", after.Reason, "message", after.Message)
+	switch phase {
+	case v1alpha1.PhaseSucceeded:
+		p.Metrics.Restarted(target.Key.Kind, report.OutcomeSucceeded)
+		if current := stored.Status.CurrentRollout; current != nil {
+			p.Metrics.Completed(now.Sub(current.StartedAt.Time))
+		}
+	case v1alpha1.PhaseFailed:
+		p.Metrics.Restarted(target.Key.Kind, report.OutcomeFailed)
+	default:
+	}
+	if !dryRun && worthAnEvent(phase, before, after) {
+		stalled := meta.IsStatusConditionTrue(stored.Status.Conditions, v1alpha1.ConditionStalled)
+		p.Events.Transitioned(target.Object(), stored, after.Reason, after.Message, stalled)
+	}
+}
+
+// begun returns the version of the request that holds a restart to announce, nil for none. The issued stamps are known to have been
+// written. A restart is announced when the status records it as issued, so a successor announces it if this process dies first.
+func begun(old, stored *v1alpha1.KickRequest, issued ...string) *v1alpha1.KickRequest {
+	before, after := old.Status.CurrentRollout, stored.Status.CurrentRollout
+	same := before != nil && after != nil && before.Stamp == after.Stamp
+	switch {
+	case !same && takenBack(before, after):
+		return nil
+	case after != nil && after.Issued && !(same && before.Issued):
+		return stored
+	case before != nil && !before.Issued && before.Stamp != "" && slices.Contains(issued, before.Stamp) && !same:
+		return old // The next restart, or the end, took its place on record before it was looked at.
+	default:
+		return nil
+	}
+}
+
+// takenBack reports whether a removed stamp came back before KICK wrote its replacement. That restart is announced already.
+func takenBack(before, after *v1alpha1.Rollout) bool {
+	return before != nil && before.Attempts > 0 && !before.Issued && after != nil && after.Issued
+}
+
+// worthAnEvent leaves out the transitions that would only clutter the events of a workload.
+func worthAnEvent(phase v1alpha1.Phase, before, after *metav1.Condition) bool {
+	switch phase {
+	case v1alpha1.PhasePending:
+		return false
+	case v1alpha1.PhaseNoLongerRequired:
+		return before != nil // Found fresh at first sight: nothing has happened.
+	case v1alpha1.PhaseWaitingForGate:
+		return after.Reason != v1alpha1.ReasonQuietPeriod // Seconds before every restart.
+	case v1alpha1.PhaseExecuting:
+		// The event of the restart says it.
+		return after.Reason != v1alpha1.ReasonStamping && after.Reason != v1alpha1.ReasonRollingOut
+	default:
+		return true
+	}
+}

@@ -1,0 +1,237 @@
+// Package restarts drives the KickRequest of each workload. One pass gathers facts, asks the core for a decision, stores the status
+// and writes at most one stamp. The queue keeps two passes over one workload apart.
+package restarts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/utils/keymutex"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/cluster/servertime"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/report"
+)
+
+// denialPause is the time between two tries of a stamp that the API server refuses.
+const denialPause = time.Minute
+
+// Config is what the controller works with.
+type Config struct {
+	Client   client.Client
+	Gatherer *facts.Gatherer
+	Ledger   *ledger.Store
+	Clock    *servertime.Clock
+	Settings request.Settings
+	// MaxConcurrent is how many workloads of the cluster may restart at the same time, zero for any number.
+	MaxConcurrent int
+	Workers       int
+
+	Events  *report.Events
+	Metrics *report.Metrics
+	Traces  *report.Traces
+}
+
+// Controller restarts workloads. Its keys are workloads, with or without a request.
+type Controller struct {
+	Config
+	queue.Waker[workload.Key]
+
+	workloads *workload.Client
+	memory    memory
+	slots     *slots
+	// creating saves a refused write when two sources of a workload change together.
+	creating keymutex.KeyMutex
+}
+
+// New returns a controller that remembers nothing yet.
+func New(config Config) *Controller {
+	c := &Controller{Config: config, workloads: config.Gatherer.Scopes.Workloads, creating: keymutex.NewHashed(concurrentCreations)}
+	c.slots = newSlots(config.MaxConcurrent, c.Wake)
+	return c
+}
+
+// pass is one look at a workload.
+type pass struct {
+	*Controller
+	gathering *facts.Gathering
+	attempts  attempts
+}
+
+func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Result, error) {
+	if err := c.Ledger.Load(ctx); err != nil {
+		return ctrl.Result{}, err
+	}
+	if err := c.slots.load(ctx, c.Gatherer.Scopes); err != nil {
+		return ctrl.Result{}, err
+	}
+	target, err := c.workloads.Cached(ctx, key)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	if target == nil {
+		defer c.memory.forget(key)
+		c.slots.release(key)
+		return ctrl.Result{}, c.removeOrphan(ctx, key)
+	}
+	present, err := c.requestOf(ctx, target)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+
+	known := c.memory.recall(key)
+	p := &pass{Controller: c, gathering: c.Gatherer.Begin(target), attempts: known.notes.attempts}
+	p.gathering.Sighting, p.gathering.Notes = known.sighting, known.notes.gathered
+	defer c.memory.update(key, func(r *remembered) { r.notes = notes{p.gathering.Notes, p.attempts} })
+	if present == nil {
+		c.slots.release(key)
+		return ctrl.Result{}, p.requestIfStale(ctx)
+	}
+	p.attempts = p.attempts.of(present)
+	return p.advance(ctx, present)
+}
+
+// requestIfStale gives a workload its request if its Pods are stale. The workload may have come into scope after a change.
+func (p *pass) requestIfStale(ctx context.Context) error {
+	g := p.gathering
+	if err := g.Refresh(ctx); err != nil || g.KnownFresh() {
+		return err
+	}
+	for {
+		stale, need := request.Warranted(g.Facts)
+		switch {
+		case need != request.NeedNothing:
+			if err := g.Supply(ctx, need); err != nil {
+				return err
+			}
+		case stale:
+			return p.Ensure(ctx, g.Workload)
+		default:
+			g.NoteFresh()
+			return nil
+		}
+	}
+}
+
+// advance takes a request one step further: decide, store, act.
+func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl.Result, error) {
+	key := p.gathering.Workload.Key
+	step, now, err := p.decide(ctx, present)
+	if err == nil && !step.Delete {
+		err = p.store(ctx, present, step, now)
+	}
+	switch {
+	case err != nil:
+		// A failure can last, as a missing right does. It must not hold up other workloads.
+		if !queue.LostRace(err) && !request.Restarting(&present.Status) {
+			p.slots.release(key)
+		}
+		return ctrl.Result{}, err
+	case step.Delete:
+		return ctrl.Result{}, p.remove(ctx, present)
+	case step.Stamp != "":
+		return p.stamp(ctx, step)
+	}
+	// The slot is passed on only after the end of the restart is stored. The requests then never show more restarts than permitted.
+	p.slots.settle(key, p.gathering.Facts.Scope, &step.Status)
+	switch again := max(step.RecheckAt.Sub(now), time.Millisecond); {
+	case step.RecheckAt.IsZero():
+		return ctrl.Result{}, nil
+	case request.Restarting(&step.Status):
+		return followRollout(again), nil
+	default:
+		return ctrl.Result{RequeueAfter: again}, nil
+	}
+}
+
+// decide asks the core for the next step and supplies the facts that the core asks for. It also returns the time of the decision.
+func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
+	g := p.gathering
+	g.Facts.Issued, g.Facts.Denied = p.attempts.issued, p.attempts.denied
+	if err := g.ForRequest(ctx, present); err != nil {
+		return step, now, err
+	}
+	if err := p.Clock.Confirm(ctx); err != nil {
+		return step, now, fmt.Errorf("ask the API server for the time: %w", err)
+	}
+	for err == nil {
+		now = p.Clock.Now()
+		switch step = request.Next(present.Status, g.Facts, p.Settings, now); step.Need {
+		case request.NeedNothing:
+			g.NoteStale(step.Found)
+			return step, now, nil
+		case request.NeedRoom:
+			g.Facts.Room = request.Room{Asked: true, Full: p.slots.take(g.Workload.Key, g.Facts.Scope)}
+		default:
+			err = g.Supply(ctx, step.Need)
+		}
+	}
+	return step, now, err
+}
+
+// store puts the status of a step on record and announces the change. Before a stamp it writes even an unchanged status: the write
+// fails if another replica has moved the request on.
+func (p *pass) store(ctx context.Context, present *v1alpha1.KickRequest, step request.Step, now time.Time) error {
+	changed := !equality.Semantic.DeepEqual(present.Status, step.Status)
+	if !changed && step.Stamp == "" {
+		return nil
+	}
+	stored, err := p.saveStatus(ctx, present, step.Status)
+	if err == nil && changed {
+		p.announce(ctx, present, stored, now)
+	}
+	return err
+}
+
+// stamp writes the stamp of a stored step to the workload.
+func (p *pass) stamp(ctx context.Context, step request.Step) (ctrl.Result, error) {
+	target := p.gathering.Workload
+	p.attempts.decided = step.Stamp
+	switch err := p.workloads.Stamp(ctx, target, step.Stamp); {
+	case err == nil:
+		p.attempts.issued, p.attempts.denied = step.Stamp, request.Denial{}
+		if latest := step.Status.LatestObservedDependencyChange; latest != nil {
+			p.Metrics.Stamped(p.Clock.Now().Sub(latest.Time))
+		}
+		ctrl.LoggerFrom(ctx).Info("restarted the workload", "stamp", step.Stamp)
+		return followRollout(p.Settings.RolloutDeadline), nil
+	case refused(err):
+		p.attempts.denied = request.Denial{Stamp: step.Stamp, Message: err.Error(), Until: p.Clock.Now().Add(denialPause)}
+		p.Metrics.Restarted(target.Key.Kind, report.OutcomeDenied)
+		return ctrl.Result{RequeueAfter: time.Millisecond}, nil
+	default:
+		return ctrl.Result{}, err
+	}
+}
+
+// followRollout looks at a running restart again, behind all restarts that are due. The queue keeps the higher of two priorities,
+// so a timer of normal priority would promote the updates of the rollout too.
+func followRollout(after time.Duration) ctrl.Result {
+	return ctrl.Result{RequeueAfter: after, Priority: new(handler.LowPriority)}
+}
+
+// refused reports whether an immediate retry of a stamp would fail too: a right is missing, or admission denies it.
+func refused(err error) bool {
+	return errors.Is(err, workload.ErrDropped) || apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) ||
+		apierrors.IsMethodNotSupported(err) || byAdmission(err)
+}
+
+// byAdmission recognizes the errors of webhooks and admission policies by their text (k8s.io/apiserver, ToStatusErr and
+// ErrCallingWebhook). A denial may have any code, and an unreachable webhook has no reason of its own.
+func byAdmission(err error) bool {
+	return strings.Contains(err.Error(), "denied the request") || strings.Contains(err.Error(), "denied request") ||
+		apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook")
+}

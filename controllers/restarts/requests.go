@@ -1,0 +1,185 @@
+package restarts
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/resourceversion"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/request"
+)
+
+// concurrentCreations is how many workloads can get their request at the same time.
+const concurrentCreations = 64
+
+// Ensure gives a workload its request, or queues the workload if the request exists. An existing request needs no write: the ledger
+// holds the change, and every new leader looks at all workloads.
+func (c *Controller) Ensure(ctx context.Context, target *workload.Workload) (err error) {
+	c.creating.LockKey(target.Key.String())
+	defer func() { err = errors.Join(err, c.creating.UnlockKey(target.Key.String())) }()
+	present, err := c.requestOf(ctx, target)
+	if err != nil {
+		return err
+	}
+	if present != nil {
+		c.Wake(target.Key)
+		return nil
+	}
+	name := nameOf(target.Key)
+	created := &v1alpha1.KickRequest{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: name.Namespace, Name: name.Name, OwnerReferences: []metav1.OwnerReference{target.OwnerReference()},
+		},
+		Spec: v1alpha1.KickRequestSpec{TargetRef: target.TargetRef()},
+	}
+	if err := c.Client.Create(ctx, created); err != nil {
+		return fmt.Errorf("create the request of workload %s: %w", target.Key, err)
+	}
+	c.wrote(created)
+	return nil
+}
+
+func nameOf(key workload.Key) types.NamespacedName {
+	return types.NamespacedName{Namespace: key.Namespace, Name: request.Name(key.Kind, key.Name)}
+}
+
+func keyOf(object *v1alpha1.KickRequest) workload.Key {
+	return workload.Key{Namespace: object.Namespace, Kind: object.Spec.TargetRef.Kind, Name: object.Spec.TargetRef.Name}
+}
+
+// requestOf returns the request of a workload, nil for none. It removes the request of an earlier workload of the same name.
+func (c *Controller) requestOf(ctx context.Context, target *workload.Workload) (*v1alpha1.KickRequest, error) {
+	present, err := c.latest(ctx, target.Key)
+	if present != nil && present.Spec.TargetRef.UID != target.UID() {
+		return nil, c.discard(ctx, present)
+	}
+	return present, err
+}
+
+// latest returns the newer of the cached request and KICK's last write, nil for none. The result must not be modified.
+func (c *Controller) latest(ctx context.Context, key workload.Key) (*v1alpha1.KickRequest, error) {
+	written, cached := c.memory.recall(key).written, &v1alpha1.KickRequest{}
+	switch err := c.Client.Get(ctx, nameOf(key), cached); {
+	case client.IgnoreNotFound(err) != nil:
+		return nil, fmt.Errorf("get the request of workload %s: %w", key, err)
+	case err != nil || written != nil && newer(written, cached):
+		return written, nil
+	default:
+		c.sawRequest(cached, false) // The watch may have been quicker than the answer to the write.
+		return cached, nil
+	}
+}
+
+// wrote remembers a request until the cache shows it. No decision then rests on a status that KICK itself has replaced.
+func (c *Controller) wrote(object *v1alpha1.KickRequest) {
+	c.memory.update(keyOf(object), func(r *remembered) {
+		if r.written == nil || !newer(r.written, object) {
+			r.written = object
+		}
+	})
+}
+
+// sawRequest drops KICK's last write once the cache has caught up or the request is deleted.
+func (c *Controller) sawRequest(object client.Object, deleted bool) {
+	seen := object.(*v1alpha1.KickRequest)
+	c.memory.update(keyOf(seen), func(r *remembered) {
+		if r.written != nil && (deleted && r.written.UID == seen.UID || !deleted && !newer(r.written, seen)) {
+			r.written = nil
+		}
+	})
+}
+
+// distrust drops KICK's last write of a request, which may be gone or overwritten.
+func (c *Controller) distrust(object *v1alpha1.KickRequest) {
+	c.memory.update(keyOf(object), func(r *remembered) { r.written = nil })
+}
+
+// newer reports whether a is known to be written after b.
+func newer(a, b *v1alpha1.KickRequest) bool {
+	order, err := resourceversion.CompareResourceVersion(a.ResourceVersion, b.ResourceVersion)
+	return err == nil && order > 0
+}
+
+// saveStatus stores a status, unless the request changed since the decision. This is the fence between two replicas that both
+// believe they lead.
+func (c *Controller) saveStatus(
+	ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus,
+) (*v1alpha1.KickRequest, error) {
+	changed := old.DeepCopy()
+	changed.Status = status
+	// An update is cheaper for the API server than a patch, which it applies to the text of the whole object.
+	err := c.Client.Status().Update(ctx, changed, client.FieldOwner(v1alpha1.FieldManager))
+	if unanswered(err) {
+		if stored := c.storedAnyway(ctx, old, status); stored != nil {
+			changed, err = stored, nil
+		}
+	}
+	if err != nil {
+		c.distrust(old)
+		return nil, fmt.Errorf("store the status of request %s: %w", client.ObjectKeyFromObject(old), err)
+	}
+	c.wrote(changed)
+	return changed, nil
+}
+
+// unanswered reports whether an error leaves open if the API server stored the write.
+func unanswered(err error) bool {
+	return err != nil && (apierrors.ReasonForError(err) == metav1.StatusReasonUnknown || apierrors.IsTimeout(err) ||
+		apierrors.IsServerTimeout(err) || apierrors.IsInternalError(err))
+}
+
+// storedAnyway returns the request if only the answer to a status write was lost, and nil otherwise. The next pass would find the
+// status on record and never announce it.
+func (c *Controller) storedAnyway(ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus) *v1alpha1.KickRequest {
+	live := &v1alpha1.KickRequest{}
+	err := c.workloads.Live.Get(ctx, client.ObjectKeyFromObject(old), live)
+	if err != nil || live.UID != old.UID || live.ResourceVersion == old.ResourceVersion {
+		return nil
+	}
+	want, wrong := json.Marshal(status) // JSON rounds the times as the API server does.
+	got, unreadable := json.Marshal(live.Status)
+	if wrong != nil || unreadable != nil || !bytes.Equal(want, got) {
+		return nil
+	}
+	return live
+}
+
+// removeOrphan removes the request of a deleted workload, unless the garbage collector will.
+func (c *Controller) removeOrphan(ctx context.Context, key workload.Key) error {
+	present, err := c.latest(ctx, key)
+	if err != nil || present == nil || len(present.OwnerReferences) > 0 {
+		return err
+	}
+	return c.discard(ctx, present)
+}
+
+// discard removes a request once the API server confirms that its workload is gone. The cache may only be behind.
+func (c *Controller) discard(ctx context.Context, old *v1alpha1.KickRequest) error {
+	live, err := c.workloads.Read(ctx, keyOf(old))
+	if err != nil {
+		return err
+	}
+	if live != nil && live.UID() == old.Spec.TargetRef.UID {
+		return fmt.Errorf("discard request %s: %w", client.ObjectKeyFromObject(old), workload.ErrMoved)
+	}
+	return c.remove(ctx, old)
+}
+
+// remove deletes exactly the given version of a request.
+func (c *Controller) remove(ctx context.Context, old *v1alpha1.KickRequest) error {
+	c.distrust(old)
+	err := c.Client.Delete(ctx, old, client.Preconditions{UID: &old.UID, ResourceVersion: &old.ResourceVersion})
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("delete request %s: %w", client.ObjectKeyFromObject(old), err)
+	}
+	return nil
+}

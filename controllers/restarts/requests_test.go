@@ -1,0 +1,80 @@
+package restarts
+
+import (
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
+	at := func(version string) *v1alpha1.KickRequest {
+		return &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", ResourceVersion: version}}
+	}
+	for name, tc := range map[string]struct {
+		shown string
+		want  bool
+	}{
+		"the version before it": {"6", true},
+		"its own version":       {"7", false},
+		"a later version":       {"8", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := &Controller{}
+			c.wrote(at("7"))
+			c.sawRequest(at(tc.shown), false)
+			if got := c.memory.recall(keyOf(at("7"))).written != nil; got != tc.want {
+				t.Errorf("remembered: %t, want %t", got, tc.want)
+			}
+		})
+	}
+}
+
+// While the cache shows the workload before, its successor's request looks like that of a stranger.
+func TestOnlyTheRequestOfAWorkloadThatIsGoneIsDiscarded(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := appsv1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	for name, tc := range map[string]struct {
+		live types.UID
+		kept bool
+	}{
+		"its workload is there":  {"mine", true},
+		"another has its name":   {"another", false},
+		"there is none any more": {"", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			request := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web"}}
+			request.Spec.TargetRef = v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web", UID: "mine"}
+			objects := []client.Object{request}
+			if tc.live != "" {
+				objects = append(objects, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: tc.live}})
+			}
+			server := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build()
+			if err := server.Get(t.Context(), client.ObjectKeyFromObject(request), request); err != nil {
+				t.Fatal(err)
+			}
+			err := (&Controller{Config: Config{Client: server}, workloads: &workload.Client{Live: server}}).discard(t.Context(), request)
+			if queue.LostRace(err) != tc.kept || !tc.kept && err != nil {
+				t.Errorf("discarded with: %v", err)
+			}
+			err = server.Get(t.Context(), client.ObjectKeyFromObject(request), request)
+			if apierrors.IsNotFound(err) == tc.kept {
+				t.Errorf("kept: %v, want %v", err == nil, tc.kept)
+			}
+		})
+	}
+}

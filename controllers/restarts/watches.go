@@ -1,0 +1,99 @@
+package restarts
+
+import (
+	"context"
+	"slices"
+
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+type rule = queue.Rule[workload.Key]
+
+// Loop describes the controller and its watches.
+func (c *Controller) Loop() queue.Loop[workload.Key] {
+	// Most updates of a workload show the progress of a rollout, which can wait for restarts that are due.
+	unhurried := priorityqueue.AddOpts{Priority: new(handler.LowPriority)}
+	watches := slices.Concat(
+		rule{Keys: itself, Matters: queue.Written, Updates: unhurried, Seen: c.sawWorkload}.On(workload.Objects()...),
+		rule{Keys: targetOf, Matters: requestMatters, Seen: c.sawRequest}.On(&v1alpha1.KickRequest{}),
+		rule{Keys: c.inNamespaceOf, Matters: queue.Respecified}.On(&v1alpha1.KickPolicy{}),
+	)
+	for _, kind := range source.Kinds() { // Policies select sources by their labels.
+		consumers := func(ctx context.Context, object client.Object) ([]workload.Key, error) {
+			return keysOf(c.workloads.Consumers(ctx, object.GetNamespace(), source.KeyOf(kind, object).Source))
+		}
+		watches = append(watches, rule{Keys: consumers, Matters: queue.Relabelled, SkipInitial: true}.On(source.Metadata(kind))...)
+	}
+	return queue.Loop[workload.Key]{
+		Name: "kickrequest", Workers: c.Workers, Reconciler: queue.RetryRaces(c.reconcile), Watches: watches, Waker: &c.Waker,
+		LogValues: func(key workload.Key) []any { return []any{"workload", key.String(), "request", nameOf(key).String()} },
+	}
+}
+
+func itself(_ context.Context, object client.Object) ([]workload.Key, error) {
+	w, _ := workload.Of(object)
+	return []workload.Key{w.Key}, nil
+}
+
+func targetOf(_ context.Context, object client.Object) ([]workload.Key, error) {
+	return []workload.Key{keyOf(object.(*v1alpha1.KickRequest))}, nil
+}
+
+func (c *Controller) inNamespaceOf(ctx context.Context, object client.Object) ([]workload.Key, error) {
+	return keysOf(c.workloads.InNamespace(ctx, object.GetNamespace()))
+}
+
+func keysOf(workloads []*workload.Workload, err error) ([]workload.Key, error) {
+	keys := make([]workload.Key, len(workloads))
+	for i, w := range workloads {
+		keys[i] = w.Key
+	}
+	return keys, err
+}
+
+func (c *Controller) sawWorkload(object client.Object, _ bool) {
+	w, _ := workload.Of(object)
+	c.memory.update(w.Key, func(r *remembered) { r.sighting = r.sighting.Next(w, c.Gatherer.Local.Now()) })
+}
+
+// requestMatters ignores KICK's own status writes, with one exception. WakeWaitingForOwners misses a request until the cache shows
+// it waiting, so the start of that wait counts.
+func requestMatters(before, after client.Object) bool {
+	orphaned := len(before.GetOwnerReferences()) != len(after.GetOwnerReferences())
+	return queue.Respecified(before, after) || orphaned || !awaitsOwner(before) && awaitsOwner(after)
+}
+
+func awaitsOwner(object client.Object) bool {
+	phase := object.(*v1alpha1.KickRequest).Status.Phase
+	return phase == v1alpha1.PhaseWaitingForOwner || phase == v1alpha1.PhaseWaitingForApplicationSync
+}
+
+// WakeWaitingForOwners queues every workload that waits for Argo CD or Flux.
+func (c *Controller) WakeWaitingForOwners(ctx context.Context) {
+	var list v1alpha1.KickRequestList
+	if err := c.Client.List(ctx, &list); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "list the requests that wait for their owners")
+	}
+	for i := range list.Items {
+		if awaitsOwner(&list.Items[i]) {
+			c.Wake(keyOf(&list.Items[i]))
+		}
+	}
+}
+
+// WakeConsumers queues every workload that consumes a source.
+func (c *Controller) WakeConsumers(ctx context.Context, key source.Key) {
+	keys, err := keysOf(c.workloads.Consumers(ctx, key.Namespace, key.Source))
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "find the consumers of a source", "source", key.String())
+	}
+	c.Wake(keys...)
+}

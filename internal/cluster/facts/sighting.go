@@ -1,0 +1,57 @@
+package facts
+
+import (
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/resourceversion"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+// restedAfter is how long a workload has to stay unchanged to be at rest. The cache of an API server lags far less.
+const restedAfter = 5 * time.Second
+
+// Sighting is the last version of a workload that a watch showed. Pods that come, go or get ready change the status of their
+// workload, so a workload at rest has the same Pods in a list that lags a moment. The zero value knows nothing.
+type Sighting struct {
+	version string
+	// at is when the watch showed the version, by the local clock.
+	at       time.Time
+	template string
+	// unseenAt is the last version at which the workload's controller had not seen the template, empty if the watch showed none. All
+	// Pods of the template were created later.
+	unseenAt string
+}
+
+// Next returns the sighting after a watch has shown the workload.
+func (s Sighting) Next(w *workload.Workload, now time.Time) Sighting {
+	if s.version == w.Version() {
+		return s
+	}
+	next := Sighting{version: w.Version(), at: now, template: w.Template()}
+	switch {
+	case w.Unseen() && (s.template != next.template || s.unseenAt == s.version):
+		next.unseenAt = next.version
+	case s.template == next.template:
+		next.unseenAt = s.unseenAt
+	}
+	return next
+}
+
+// follows reports whether all Pods of the present template were created after a source had the given version. Dates cannot tell
+// that within a second. Versions of different kinds count the writes to one store, unless the cluster splits its storage.
+func (s Sighting) follows(version string, w *workload.Workload) bool {
+	if s.unseenAt == "" || s.template != w.Template() {
+		return false
+	}
+	order, err := resourceversion.CompareResourceVersion(version, s.unseenAt)
+	return err == nil && order < 0
+}
+
+// rest is how long the workload is known to have had its version.
+func (s Sighting) rest(w *workload.Workload, now time.Time) time.Duration {
+	if s.version != w.Version() {
+		return 0
+	}
+	return now.Sub(s.at)
+}

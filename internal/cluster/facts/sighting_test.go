@@ -1,0 +1,91 @@
+package facts
+
+import (
+	"strconv"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	clocktesting "k8s.io/utils/clock/testing"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+func TestAWorkloadIsAtRestSomeTimeAfterItsLastMove(t *testing.T) {
+	clock := clocktesting.NewFakeClock(time.Now())
+	at := func(version string) *workload.Workload {
+		w := deployment(t, "web", "1", 4)
+		w.Object().SetResourceVersion(version)
+		return w
+	}
+	var seen Sighting
+	steps := []struct {
+		name   string
+		do     func()
+		judged string
+		rested bool
+	}{
+		{"nothing is known of it", func() {}, "7", false},
+		{"it was seen just now", func() { seen = seen.Next(at("7"), clock.Now()) }, "7", false},
+		{"it has not moved for a while", func() { clock.Step(restedAfter) }, "7", true},
+		{"the cache shows a move that nobody told of yet", func() {}, "8", false},
+		{"it is told of again and has not moved", func() { seen = seen.Next(at("7"), clock.Now()) }, "7", true},
+		{"it has moved", func() { seen = seen.Next(at("8"), clock.Now()) }, "8", false},
+		{"it has almost rested", func() { clock.Step(restedAfter - 1) }, "8", false},
+		{"it has rested", func() { clock.Step(1) }, "8", true},
+	}
+	for _, step := range steps {
+		step.do()
+		if got := seen.rest(at(step.judged), clock.Now()) >= restedAfter; got != step.rested {
+			t.Errorf("%s: at rest %v, want %v", step.name, got, step.rested)
+		}
+	}
+}
+
+// Dates do not tell whether a change came before the template that was written in the same second.
+func TestASourcePrecedesTheTemplateThatTheControllerHadNotSeenYet(t *testing.T) {
+	var seen Sighting
+	at := func(version, image string, generation, observed int64) *workload.Workload {
+		w := deployment(t, "web", "1", generation)
+		object := w.Object().(*appsv1.Deployment)
+		object.ResourceVersion, object.Spec.Template, object.Status.ObservedGeneration = version, running(image), observed
+		return w
+	}
+	for _, step := range []struct {
+		name string
+		seen *workload.Workload
+		// before is the version before which sources precede the template, none if it is zero.
+		before int
+	}{
+		{"it was there at the start", at("100", "app:1", 4, 4), 0},
+		{"it has another template", at("200", "app:2", 5, 4), 200},
+		{"it was labelled before its controller has seen that", at("210", "app:2", 5, 4), 210},
+		{"its controller has seen the template", at("220", "app:2", 5, 5), 210},
+		{"it was scaled", at("300", "app:2", 6, 5), 210},
+		{"it was seen late with another template", at("400", "app:3", 7, 7), 0},
+	} {
+		seen = seen.Next(step.seen, time.Now())
+		for _, version := range []int{99, 199, 200, 209, 210, 219, 299, 399} {
+			want := version < step.before
+			if got := seen.follows(strconv.Itoa(version), step.seen); got != want {
+				t.Errorf("%s: a source at version %d precedes its template: %v, want %v", step.name, version, got, want)
+			}
+		}
+	}
+	if seen.follows("1", at("400", "app:4", 8, 7)) {
+		t.Error("a template that nobody told of yet has sources before it")
+	}
+}
+
+func deployment(t *testing.T, name, uid string, generation int64) *workload.Workload {
+	t.Helper()
+	w, ok := workload.Of(&appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, UID: types.UID(uid), Generation: generation},
+	})
+	if !ok {
+		t.Fatal("a Deployment is no workload")
+	}
+	return w
+}

@@ -1,0 +1,54 @@
+package source
+
+import (
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/fingerprint"
+)
+
+// kinds is the one table of source kinds: an empty object of each, and the part of it that counts as content.
+var kinds = map[v1alpha1.SourceKind]struct {
+	object  func() client.Object
+	content func(client.Object) fingerprint.Content
+}{
+	v1alpha1.Secret:    {func() client.Object { return &corev1.Secret{} }, secretContent},
+	v1alpha1.ConfigMap: {func() client.Object { return &corev1.ConfigMap{} }, configMapContent},
+}
+
+// Kinds lists the kinds of sources in alphabetical order.
+func Kinds() []v1alpha1.SourceKind { return slices.Sorted(maps.Keys(kinds)) }
+
+// Known reports whether objects of a kind are sources.
+func Known(kind v1alpha1.SourceKind) bool { return kinds[kind].object != nil }
+
+// Objects returns empty metadata of each kind, for watches and caches.
+func Objects() []client.Object {
+	var objects []client.Object
+	for _, kind := range Kinds() {
+		objects = append(objects, Metadata(kind))
+	}
+	return objects
+}
+
+func secretContent(object client.Object) fingerprint.Content {
+	secret := object.(*corev1.Secret)
+	return fingerprint.Content{
+		Kind: v1alpha1.Secret, Type: string(secret.Type), Immutable: secret.Immutable != nil && *secret.Immutable, Data: secret.Data,
+	}
+}
+
+func configMapContent(object client.Object) fingerprint.Content {
+	configMap := object.(*corev1.ConfigMap)
+	text := make(map[string][]byte, len(configMap.Data))
+	for name, value := range configMap.Data {
+		text[name] = []byte(value)
+	}
+	return fingerprint.Content{
+		Kind: v1alpha1.ConfigMap, Immutable: configMap.Immutable != nil && *configMap.Immutable, Data: text, BinaryData: configMap.BinaryData,
+	}
+}

@@ -1,0 +1,31 @@
+// Package counters reads metrics in tests.
+package counters
+
+import (
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// ByOutcome returns the values of a counter by its label outcome.
+func ByOutcome(t *testing.T, registry *prometheus.Registry, counter string) map[string]float64 {
+	t.Helper()
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	outcomes := map[string]float64{}
+	for _, family := range families {
+		if family.GetName() != counter {
+			continue
+		}
+		for _, metric := range family.GetMetric() {
+			for _, label := range metric.GetLabel() {
+				if label.GetName() == "outcome" {
+					outcomes[label.GetValue()] += metric.GetCounter().GetValue()
+				}
+			}
+		}
+	}
+	return outcomes
+}
