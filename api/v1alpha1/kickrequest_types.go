@@ -218,6 +218,11 @@ type Progress struct {
 	// +optional
 	Available int32 `json:"available,omitempty"`
 
+	// remaining is the lowest number of Pods of former revisions so far.
+	//
+	// +optional
+	Remaining int32 `json:"remaining,omitempty"`
+
 	// madeAt is when the rollout last made progress, accurate to a quarter of the rollout deadline.
 	//
 	// +required

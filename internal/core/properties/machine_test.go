@@ -276,7 +276,7 @@ func (m *machine) replaceByHand() {
 	for _, w := range m.c.sortedWorkloads() {
 		for _, p := range w.live() {
 			waits := m.c.requests[requestName(w.key)] != nil && !m.c.requests[requestName(w.key)].Status.Phase.Terminal()
-			if w.spec.onDelete && (p.revision.id != w.spec.id || waits) {
+			if w.spec.onDelete && (p.revision.id != w.spec.id || waits && p.created.Before(m.c.ruledAt.Add(settledAfter))) {
 				w.deletePod(p)
 			}
 		}

@@ -51,6 +51,10 @@ func (m *machine) paceSince(first func() (time.Time, Need)) pace {
 	if m.facts.Stragglers == nil {
 		return pace{need: NeedStragglers}
 	}
+	if known, ready := m.status.Progress, m.facts.Stragglers.Ready; ready > known.Available {
+		moved = m.latest(moved, m.facts.Stragglers.MovedAt)
+		known.Available, known.MadeAt = ready, metav1.NewMicroTime(moved)
+	}
 	leaveBy := m.facts.Stragglers.LeaveBy
 	if m.now.Before(leaveBy) {
 		m.step(m.now, evidence.Rollout.Progress)
@@ -77,31 +81,35 @@ func (m *machine) lastStep(first func() (time.Time, Need)) (time.Time, Need) {
 		}
 		return at, need
 	}
-	if !present.Beyond(rollout.Progress{Replaced: known.Replaced, Available: known.Available}) {
+	if !present.Beyond(countsOf(known)) {
 		return known.MadeAt.Time, NeedNothing
 	}
 	m.step(m.now, present)
 	return m.now, NeedNothing
 }
 
-// step puts on record that a rollout has come further. A Pod that gets lost or unready and comes back is no step. What is not worth a write
-// of its own is put on record with the next one, or after a quarter of the deadline.
+// step records progress. A Pod that is lost or unready and then comes back is no progress. To save writes, progress that leaves the message
+// unchanged is recorded only after a quarter of the deadline.
 func (m *machine) step(at time.Time, present rollout.Progress) {
-	known := m.status.Progress
-	if known == nil {
-		known = &v1alpha1.Progress{Revision: m.facts.Evidence.Revision.Name}
-	} else if m.told() && at.Before(known.MadeAt.Add(m.rolloutDeadline()/4)) {
-		return
+	if known := m.status.Progress; known != nil {
+		if m.told() && at.Before(known.MadeAt.Add(m.rolloutDeadline()/4)) {
+			return
+		}
+		present = present.Furthest(countsOf(known))
 	}
 	m.status.Progress = &v1alpha1.Progress{
-		Revision: known.Revision, Replaced: max(known.Replaced, present.Replaced), Available: max(known.Available, present.Available),
-		MadeAt: metav1.NewMicroTime(at),
+		Revision: m.facts.Evidence.Revision.Name, MadeAt: metav1.NewMicroTime(at),
+		Replaced: present.Replaced, Available: present.Available, Remaining: present.Remaining,
 	}
+}
+
+func countsOf(known *v1alpha1.Progress) rollout.Progress {
+	return rollout.Progress{Replaced: known.Replaced, Available: known.Available, Remaining: known.Remaining}
 }
 
 // ownSince is when a restart came further that no record is of yet. One that has done anything since it was stamped has done so of late.
 func (m *machine) ownSince() (time.Time, Need) {
-	if m.facts.Evidence.Rollout.Progress != (rollout.Progress{}) {
+	if m.facts.Evidence.Rollout.Progress.Replaced > 0 {
 		return m.now, NeedNothing
 	}
 	return m.latest(m.status.CurrentRollout.StartedAt.Time, m.facts.Evidence.Revision.CreatedAt), NeedNothing

@@ -116,6 +116,36 @@ func TestAPodThatShutsDownWithinItsGraceIsProgress(t *testing.T) {
 	}
 }
 
+// Ten minutes into a rollout something happens that adds no new Pod. The deadline of fifteen minutes counts from there if it is progress.
+func TestProgressWithoutANewPod(t *testing.T) {
+	for name, tc := range map[string]struct {
+		remaining, ready int32
+		failsAfter       time.Duration
+	}{
+		"an old Pod is gone before KICK sees it shut down":   {2, 0, 15 * time.Minute},
+		"a new Pod gets ready while an old Pod is not ready": {3, 1, 15 * time.Minute},
+		"an old Pod more is no progress":                     {4, 0, 5 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := restarting(t)
+			w.pass(60)
+			w.facts.Evidence.Rollout = soFar(2, 0)
+			w.facts.Evidence.Rollout.Progress.Remaining = 3
+			w.decide()
+			w.pass(600)
+			happened := w.now
+			w.facts.Evidence.Rollout.Progress.Remaining = tc.remaining
+			w.stragglers = rollout.Stragglers{Elsewhere: true, Ready: tc.ready, MovedAt: happened}
+			for step := w.decide(); w.status.Phase != v1alpha1.PhaseFailed && w.now.Sub(happened) < time.Hour; step = w.decide() {
+				w.now = step.RecheckAt
+			}
+			if got := w.now.Sub(happened); got != tc.failsAfter {
+				t.Errorf("the restart fails after %s, want %s", got, tc.failsAfter)
+			}
+		})
+	}
+}
+
 // One node of the cluster is down, and every DaemonSet counts it.
 func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 	down := rollout.Stragglers{Down: []string{"n1", "n2", "n3", "n4"}}

@@ -1,19 +1,26 @@
 package rollout
 
-// Progress counts what a rollout has done. Both numbers grow while it goes on.
+// Progress counts what a rollout has done.
 type Progress struct {
-	// Replaced are the Pods of the present template.
+	// Replaced is the number of Pods of the present template.
 	Replaced int32
-	// Available are those of them that are available, as far as can be told: the status of a workload counts them together with the others.
+	// Available is how many of them are available at least. The status of a workload counts them together with the old Pods.
 	Available int32
+	// Remaining is the number of Pods of former templates.
+	Remaining int32
 }
 
-// progressOf takes all Pods of the former templates for available.
-func progressOf(replaced, others, available int32) Progress {
-	return Progress{Replaced: replaced, Available: max(0, available-others)}
+// progressOf assumes that all remaining Pods are available.
+func progressOf(replaced, remaining, available int32) Progress {
+	return Progress{Replaced: replaced, Available: max(0, available-remaining), Remaining: max(0, remaining)}
 }
 
-// Beyond tells whether a rollout has come further than before in some respect.
-func (p Progress) Beyond(before Progress) bool {
-	return p.Replaced > before.Replaced || p.Available > before.Available
+// Furthest returns the better of each count.
+func (p Progress) Furthest(other Progress) Progress {
+	return Progress{
+		Replaced: max(p.Replaced, other.Replaced), Available: max(p.Available, other.Available), Remaining: min(p.Remaining, other.Remaining),
+	}
 }
+
+// Beyond reports whether any count is better than before.
+func (p Progress) Beyond(before Progress) bool { return p.Furthest(before) != before }

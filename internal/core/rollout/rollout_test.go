@@ -69,15 +69,24 @@ func TestOfDeployment(t *testing.T) {
 		},
 		"updating": {
 			func(d *appsv1.Deployment) { d.Status.UpdatedReplicas = 1 },
-			rollout.State{Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1}, Missing: 2, Message: "1 of 3 replicas are updated"},
+			rollout.State{
+				Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
+				Missing: 2, Message: "1 of 3 replicas are updated",
+			},
 		},
 		"old replicas left": {
 			func(d *appsv1.Deployment) { d.Status.Replicas = 4 },
-			rollout.State{Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2}, Message: "1 old replicas are still running"},
+			rollout.State{
+				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2, Remaining: 1},
+				Message: "1 old replicas are still running",
+			},
 		},
 		"not available": {
 			func(d *appsv1.Deployment) { d.Status.AvailableReplicas = 2 },
-			rollout.State{Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2}, Missing: 1, Message: "2 of 3 updated replicas are available"},
+			rollout.State{
+				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
+				Missing: 1, Message: "2 of 3 updated replicas are available",
+			},
 		},
 		"scaled to zero": {
 			func(d *appsv1.Deployment) {
@@ -103,7 +112,8 @@ func TestOfDeployment(t *testing.T) {
 				}}
 			},
 			rollout.State{
-				Available: true, Failed: true, FailedAt: noon, FailedRevision: "web-2", Progress: rollout.Progress{Replaced: 1, Available: 1}, Missing: 2, Message: "1 of 3 replicas are updated",
+				Available: true, Failed: true, FailedAt: noon, FailedRevision: "web-2",
+				Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2}, Missing: 2, Message: "1 of 3 replicas are updated",
 			},
 		},
 		"beyond the progress deadline of an earlier spec": {
@@ -168,28 +178,43 @@ func TestOfStatefulSet(t *testing.T) {
 		},
 		"updating": {
 			func(s *appsv1.StatefulSet) { s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1" },
-			rollout.State{Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1}, Missing: 2, Message: "1 of 3 replicas are updated"},
+			rollout.State{
+				Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
+				Missing: 2, Message: "1 of 3 replicas are updated",
+			},
 		},
 		"the last replica is not ready": {
 			func(s *appsv1.StatefulSet) { s.Status.ReadyReplicas = 2 },
-			rollout.State{Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2}, Missing: 1, Message: "2 of 3 replicas are ready" + heldUp},
+			rollout.State{
+				Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
+				Missing: 1, Message: "2 of 3 replicas are ready" + heldUp,
+			},
 		},
 		"an updated replica is not ready": {
 			func(s *appsv1.StatefulSet) {
 				s.Status.UpdatedReplicas, s.Status.ReadyReplicas, s.Status.CurrentRevision = 1, 2, "db-1"
 			},
-			rollout.State{Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 1}, Missing: 2, Message: "1 of 3 replicas are updated" + heldUp},
+			rollout.State{
+				Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 1, Remaining: 2},
+				Missing: 2, Message: "1 of 3 replicas are updated" + heldUp,
+			},
 		},
 		"one of replicas that do not wait for each other is not ready": {
 			func(s *appsv1.StatefulSet) {
 				s.Spec.PodManagementPolicy = appsv1.ParallelPodManagement
 				s.Status.ReadyReplicas = 2
 			},
-			rollout.State{Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2}, Missing: 1, Message: "2 of 3 replicas are ready"},
+			rollout.State{
+				Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
+				Missing: 1, Message: "2 of 3 replicas are ready",
+			},
 		},
 		"the revision is not settled": {
 			func(s *appsv1.StatefulSet) { s.Status.CurrentRevision = "db-1" },
-			rollout.State{Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 3, Available: 3}, Message: "the StatefulSet controller is finishing the revision db-2"},
+			rollout.State{
+				Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 3, Available: 3},
+				Message: "the StatefulSet controller is finishing the revision db-2",
+			},
 		},
 		"above the partition all are updated": {
 			func(s *appsv1.StatefulSet) {
@@ -203,14 +228,20 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Spec.UpdateStrategy = partitioned(1)
 				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1"
 			},
-			rollout.State{Revision: "db-2", Available: true, Partial: true, Progress: rollout.Progress{Replaced: 1, Available: 1}, Missing: 1, Message: "1 of 2 replicas are updated"},
+			rollout.State{
+				Revision: "db-2", Available: true, Partial: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
+				Missing: 1, Message: "1 of 2 replicas are updated",
+			},
 		},
 		"scaled down to below the partition, the others are still there": {
 			func(s *appsv1.StatefulSet) {
 				s.Spec.UpdateStrategy, s.Spec.Replicas = partitioned(1), new(int32(1))
 				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 0, "db-1"
 			},
-			rollout.State{Revision: "db-2", Available: true, Partial: true, Message: "2 replicas too many are still running"},
+			rollout.State{
+				Revision: "db-2", Available: true, Partial: true, Progress: rollout.Progress{Remaining: 3},
+				Message: "2 replicas too many are still running",
+			},
 		},
 		"OnDelete waits for nobody": {
 			func(s *appsv1.StatefulSet) {
@@ -267,11 +298,17 @@ func TestOfDaemonSet(t *testing.T) {
 		},
 		"updating": {
 			func(s *appsv1.DaemonSet) { s.Status.UpdatedNumberScheduled = 1 },
-			rollout.State{Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1}, Missing: 2, Message: "1 of 3 Pods are updated"},
+			rollout.State{
+				Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
+				Missing: 2, Message: "1 of 3 Pods are updated",
+			},
 		},
 		"not available": {
 			func(s *appsv1.DaemonSet) { s.Status.NumberAvailable = 2 },
-			rollout.State{Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2}, Missing: 1, Message: "2 of 3 Pods are available"},
+			rollout.State{
+				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
+				Missing: 1, Message: "2 of 3 Pods are available",
+			},
 		},
 		"no node": {
 			func(s *appsv1.DaemonSet) { s.Status = appsv1.DaemonSetStatus{ObservedGeneration: 2} },

@@ -14,6 +14,8 @@ import (
 type Stragglers struct {
 	// MovedAt is when a Pod was last made, or got ready with the present template, of those that are there.
 	MovedAt time.Time
+	// Ready is the number of ready Pods of the present template. The status of the workload hides them behind old Pods that are not ready.
+	Ready int32
 	// LeaveBy is when the grace of the last Pod of a former template ends that is shutting down, zero for none.
 	LeaveBy time.Time
 	// Down are the nodes that are not ready and keep the rollout from being complete, in order.
@@ -34,8 +36,9 @@ func (s State) Stragglers(pods []corev1.Pod, present *Revision, down map[string]
 	for i := range pods {
 		pod := &pods[i]
 		found.MovedAt = later(found.MovedAt, pod.CreationTimestamp.Time)
-		if made(pod, present) {
-			found.MovedAt = later(found.MovedAt, readySince(pod))
+		if made(pod, present) && isReady(pod) {
+			found.Ready++
+			found.MovedAt = later(found.MovedAt, readiness(pod).LastTransitionTime.Time)
 		}
 		if pod.DeletionTimestamp != nil && !made(pod, present) {
 			found.LeaveBy = later(found.LeaveBy, pod.DeletionTimestamp.Time)
@@ -85,14 +88,6 @@ func placeOf(pod *corev1.Pod) string {
 func isReady(pod *corev1.Pod) bool {
 	ready := readiness(pod)
 	return pod.DeletionTimestamp == nil && ready != nil && ready.Status == corev1.ConditionTrue
-}
-
-// readySince is the zero time for a Pod that is not ready.
-func readySince(pod *corev1.Pod) time.Time {
-	if !isReady(pod) {
-		return time.Time{}
-	}
-	return readiness(pod).LastTransitionTime.Time
 }
 
 func readiness(pod *corev1.Pod) *corev1.PodCondition {

@@ -53,11 +53,11 @@ func TestStragglers(t *testing.T) {
 	}{
 		"one on a node that is down": {
 			missing: 1, pods: []corev1.Pod{member("a"), member("down", unready)},
-			want: rollout.Stragglers{MovedAt: noon, Down: []string{"down"}}, onlyDown: true,
+			want: rollout.Stragglers{MovedAt: noon, Ready: 1, Down: []string{"down"}}, onlyDown: true,
 		},
 		"a former one there, which does not go": {
 			missing: 1, pods: []corev1.Pod{member("a"), member("down", unready, former, leaving)},
-			want: rollout.Stragglers{MovedAt: noon, LeaveBy: noon.Add(time.Minute), Down: []string{"down"}}, onlyDown: true,
+			want: rollout.Stragglers{MovedAt: noon, Ready: 1, LeaveBy: noon.Add(time.Minute), Down: []string{"down"}}, onlyDown: true,
 		},
 		"one on a node that is up, too": {
 			missing: 2, pods: []corev1.Pod{member("a", unready), member("down", unready)},
@@ -69,14 +69,14 @@ func TestStragglers(t *testing.T) {
 		},
 		"one that nobody has made": {
 			missing: 2, pods: []corev1.Pod{member("a"), member("down", unready)},
-			want: rollout.Stragglers{MovedAt: noon, Down: []string{"down"}, Elsewhere: true},
+			want: rollout.Stragglers{MovedAt: noon, Ready: 1, Down: []string{"down"}, Elsewhere: true},
 		},
 		"one of the present template that is being replaced is no progress": {
 			missing: 1, pods: []corev1.Pod{member("a", leaving)}, want: rollout.Stragglers{MovedAt: noon, Elsewhere: true},
 		},
 		"those of a ReplicaSet, which waits for none that shuts down": {
 			missing: 1, pods: []corev1.Pod{member("a", of("log-2")), member("b", of("log-1"), leaving), member("down", of("log-2"), unready)},
-			want: rollout.Stragglers{MovedAt: noon, LeaveBy: noon.Add(time.Minute), Down: []string{"down"}}, onlyDown: true,
+			want: rollout.Stragglers{MovedAt: noon, Ready: 1, LeaveBy: noon.Add(time.Minute), Down: []string{"down"}}, onlyDown: true,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

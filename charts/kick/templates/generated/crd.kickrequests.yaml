@@ -472,6 +472,11 @@ spec:
                       to a quarter of the rollout deadline.
                     format: date-time
                     type: string
+                  remaining:
+                    description: remaining is the lowest number of Pods of former
+                      revisions so far.
+                    format: int32
+                    type: integer
                   replaced:
                     description: replaced is the highest number of Pods of the revision
                       so far.
