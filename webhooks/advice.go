@@ -10,15 +10,16 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// surroundings is what the advice about a policy looks at, besides the policy.
+// surroundings holds the facts, besides the policy itself, that the warnings depend on.
 type surroundings struct {
 	now time.Time
 	// reserved is true in KICK's own namespace.
 	reserved bool
-	// policies are the others of the namespace, workloads all of the namespace.
+	// policies are the other policies of the namespace, and workloads are all its workloads.
 	policies  []policy.Policy
 	workloads []neighbour
 }
@@ -40,7 +41,7 @@ type advised struct {
 	selected []neighbour
 }
 
-// advise says what is legal about a policy and most likely not meant: one line each, with the path of the field.
+// advise warns of settings that are valid but probably unintended. Each warning is one line and starts with the field path.
 func advise(judged *v1alpha1.KickPolicy, parsed policy.Policy, around surroundings) []string {
 	a := advised{surroundings: around, spec: &judged.Spec, parsed: parsed}
 	for _, workload := range around.workloads {
@@ -86,7 +87,7 @@ func atOverlap(a advised) []string {
 	for _, other := range a.policies {
 		var shared []string
 		for _, workload := range a.selected {
-			// Policies that restart nothing at the moment stand back, and have no say beside one that does.
+			// A suspended policy or a dry run does not apply beside an active policy.
 			if len(policy.ScopeOf([]policy.Policy{a.parsed, other}, workload.labels).Policies) > 1 {
 				shared = append(shared, workload.name)
 			}
@@ -128,21 +129,16 @@ func atQuiet(a advised) []string {
 		"so no change waits for the whole quiet period", most.Duration, quiet.Duration)}
 }
 
-// Marks of GitOps tools on what they deploy. Argo CD's tracking label is left out, because most Helm charts set the same.
-const (
-	argoCDTracking    = "argocd.argoproj.io/tracking-id"
-	argoCDInstance    = "argocd.argoproj.io/instance"
-	fluxKustomization = "kustomize.toolkit.fluxcd.io/name"
-	fluxHelmRelease   = "helm.toolkit.fluxcd.io/name"
-)
+// argoCDInstance is a common custom tracking label. Argo CD's default label proves nothing, because most Helm charts set it too.
+const argoCDInstance = "argocd.argoproj.io/instance"
 
 func atGitOps(a advised) []string {
-	if a.spec.GitOps.Provider != v1alpha1.ProviderNone && a.spec.GitOps.Provider != "" {
+	if a.parsed.Provider != v1alpha1.ProviderNone {
 		return nil
 	}
 	marks := map[v1alpha1.GitOpsProvider][]string{
-		v1alpha1.ProviderArgoCD: {argoCDTracking, argoCDInstance},
-		v1alpha1.ProviderFlux:   {fluxKustomization, fluxHelmRelease},
+		v1alpha1.ProviderArgoCD: {gitops.TrackingAnnotation, argoCDInstance},
+		v1alpha1.ProviderFlux:   {gitops.KustomizationLabel, gitops.HelmReleaseLabel},
 	}
 	var advice []string
 	for _, provider := range []v1alpha1.GitOpsProvider{v1alpha1.ProviderArgoCD, v1alpha1.ProviderFlux} {

@@ -37,7 +37,7 @@ func marked(name, label, annotation string) neighbour {
 	return n
 }
 
-func TestAdviceOnPoliciesThatAreLegalAndUnwise(t *testing.T) {
+func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 	web := func(edit func(*v1alpha1.KickPolicySpec)) *v1alpha1.KickPolicy {
 		p := policyOf(matching("app", "web"))
 		if edit != nil {

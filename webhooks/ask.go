@@ -9,27 +9,27 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// wish is a KickRequest as a person writes it, without the instant, which comes last.
-type wish struct {
-	APIVersion string   `json:"apiVersion"`
-	Kind       string   `json:"kind"`
-	Metadata   wishMeta `json:"metadata"`
-	Spec       wishSpec `json:"spec"`
+// manifest is the manifest of a manual restart. It lacks requestedAt, which the shell appends.
+type manifest struct {
+	APIVersion string       `json:"apiVersion"`
+	Kind       string       `json:"kind"`
+	Metadata   manifestMeta `json:"metadata"`
+	Spec       manifestSpec `json:"spec"`
 }
 
-type wishMeta struct {
+type manifestMeta struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 }
 
-type wishSpec struct {
+type manifestSpec struct {
 	TargetRef v1alpha1.TargetRef `json:"targetRef"`
-	Manual    wishManual         `json:"manual"`
+	Manual    manifestManual     `json:"manual"`
 }
 
-type wishManual struct {
+type manifestManual struct {
 	RequestedBy string `json:"requestedBy"`
-	// Reason and Override are always written, so that no earlier wish's are left standing.
+	// Reason and Override are always written, to overwrite the values of an earlier manual restart.
 	Reason   string `json:"reason"`
 	Override bool   `json:"override"`
 }
@@ -37,11 +37,11 @@ type wishManual struct {
 // askCommand is the shell command by which a user asks KICK to restart a workload now, whether or not the workload has a
 // KickRequest already. It fills in the time at which it is run.
 func askCommand(namespace string, target v1alpha1.TargetRef, user string) (string, error) {
-	encoded, err := json.Marshal(wish{
+	encoded, err := json.Marshal(manifest{
 		APIVersion: v1alpha1.GroupVersion.String(),
 		Kind:       "KickRequest",
-		Metadata:   wishMeta{Namespace: namespace, Name: request.Name(target.Kind, target.Name)},
-		Spec:       wishSpec{TargetRef: target, Manual: wishManual{RequestedBy: user}},
+		Metadata:   manifestMeta{Namespace: namespace, Name: request.Name(target.Kind, target.Name)},
+		Spec:       manifestSpec{TargetRef: target, Manual: manifestManual{RequestedBy: user}},
 	})
 	if err != nil {
 		return "", fmt.Errorf("encode the request for a restart: %w", err)
@@ -52,11 +52,10 @@ func askCommand(namespace string, target v1alpha1.TargetRef, user string) (strin
 		shellQuote(begin), shellQuote(`"`+end)), nil
 }
 
-// shellQuote makes one word of a text, in which nothing is expanded.
+// shellQuote quotes a text as one literal shell word.
 func shellQuote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
-// objection says what is wrong with a foreign restart and how to get one: one paragraph each, and the command in one of
-// its own.
+// objection explains why the guard objects to a restart and how to ask KICK for one. The command has its own paragraph.
 func objection(of verdict, target v1alpha1.TargetRef, command string) []string {
 	paragraphs := []string{
 		fmt.Sprintf("%s %s is managed by KickPolicy %s: KICK decides when it restarts. To have KICK restart it now, run",

@@ -54,8 +54,8 @@ func TestTheCommandOfADenialAsksForTheRestart(t *testing.T) {
 	}
 }
 
-// What an earlier restart was asked for with does not become a part of the next one, which is another person's.
-func TestTheCommandsLeaveNothingOfAnEarlierWish(t *testing.T) {
+// The reason and override of an earlier restart must not carry over to another user's restart.
+func TestTheCommandsOverwriteAnEarlierManualRestart(t *testing.T) {
 	refusal, err := askCommand("shop", target, "bob")
 	if err != nil {
 		t.Fatal(err)
@@ -123,14 +123,14 @@ func checkAsked(t *testing.T, asked v1alpha1.KickRequest, user string) {
 	}
 }
 
-// What the command sends is what the validator takes, but for the time of the machine it is run on.
+// The validator accepts the command's manifest, provided that the local clock is right.
 func TestTheCommandPassesTheValidator(t *testing.T) {
 	at := time.Date(2026, 8, 6, 8, 20, 0, 0, time.UTC)
 	encoded, err := json.Marshal(metav1.NewMicroTime(at))
 	if err != nil || string(encoded) != `"2026-08-06T08:20:00.000000Z"` {
 		t.Fatalf("%s, %v: the command writes the time in another form", encoded, err)
 	}
-	faults := validateManual(wished{
+	faults := validateManual(manualInput{
 		asked: v1alpha1.ManualRestart{RequestedBy: "alice", RequestedAt: metav1.NewMicroTime(at)}, writer: "alice", now: at.Add(time.Second),
 	})
 	if len(faults) > 0 {
@@ -138,7 +138,7 @@ func TestTheCommandPassesTheValidator(t *testing.T) {
 	}
 }
 
-func TestADenialNamesThePolicyTheWayOutAndWhatStandsInIt(t *testing.T) {
+func TestADenialNamesThePolicyTheCommandAndAnyObstacle(t *testing.T) {
 	for name, tc := range map[string]struct {
 		guard guarding
 		want  []string

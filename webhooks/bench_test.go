@@ -37,7 +37,7 @@ func BenchmarkTheGuard(b *testing.B) {
 	}
 }
 
-// withContainers gives a workload what the guard has no use for.
+// withContainers adds fields that the guard does not read.
 func withContainers(deployment *appsv1.Deployment) *appsv1.Deployment {
 	container := corev1.Container{Image: "registry.example/web:1"}
 	for i := range 20 {

@@ -13,8 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// Whatever a policy holds, it is judged without a panic, every fault has a place and a sentence, and what is admitted is
-// what the core understands.
+// No policy causes a panic. Every fault has a path and a message, and the core can parse every admitted policy.
 func FuzzKickPolicyValidator(f *testing.F) {
 	f.Add([]byte(`{"spec": {"discovery": {"workloadSelector": {"matchLabels": {"app": "web"}}}}}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
@@ -28,7 +27,7 @@ func FuzzKickPolicyValidator(f *testing.F) {
 				t.Errorf("a fault without a place or a sentence: %#v", fault)
 			}
 		}
-		if added := brought(faults, ValidateKickPolicy(judged.DeepCopy())); len(added) > 0 {
+		if added := addedFaults(faults, ValidateKickPolicy(judged.DeepCopy())); len(added) > 0 {
 			t.Errorf("an update that changes nothing brings %v", added)
 		}
 		parsed, _ := policy.Parse(&judged)
@@ -94,7 +93,7 @@ func guardsFrom(bits uint8) []guarding {
 	return guards
 }
 
-// Whatever the API server, or somebody in its place, sends, the guard answers, and allows nothing that it cannot read.
+// The guard answers any input, and never allows an object that it cannot decode.
 func FuzzGuardHandler(f *testing.F) {
 	f.Add([]byte(`{"spec": {}}`), []byte(`{"spec": {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": "1"}}}}}`), "alice")
 	for _, text := range malformed {

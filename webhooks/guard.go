@@ -33,9 +33,9 @@ const (
 	auditPolicy = "policy"
 )
 
-// guard keeps restarts of managed workloads to KICK: it gathers what judge asks for and answers with its verdict.
+// guard reserves restarts of managed workloads for KICK. It gathers the facts for judge and answers with the verdict.
 type guard struct {
-	// decoder decodes a whole workload, which only a look at its revisions takes.
+	// decoder decodes a whole workload, which is needed only to read its revisions.
 	decoder admission.Decoder
 	// policies reads KickPolicies from the cache.
 	policies client.Reader
@@ -49,7 +49,7 @@ type guard struct {
 	exempt  Exemptions
 }
 
-// Exemptions names who may restart managed workloads.
+// Exemptions names the users who may restart managed workloads directly.
 type Exemptions struct {
 	// Users by their exact names, and members of Groups.
 	Users, Groups []string
@@ -69,11 +69,11 @@ func (g *guard) Handle(ctx context.Context, request admission.Request) admission
 	if !workload.Known(kind) {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("kind %q is no workload KICK knows", kind))
 	}
-	old, err := glance(request.OldObject, kind)
+	old, err := decodeRestartable(request.OldObject, kind)
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the old object: %w", err))
 	}
-	updated, err := glance(request.Object, kind)
+	updated, err := decodeRestartable(request.Object, kind)
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the object: %w", err))
 	}
@@ -92,8 +92,7 @@ func (g *guard) Handle(ctx context.Context, request admission.Request) admission
 	return answer(decision, old.target(), request)
 }
 
-// restartable is what the guard looks at in a workload of any kind. The rest, most of it, is not decoded: it would be thrown
-// away at once, and a cluster asks about many workloads in a short time.
+// restartable holds the few fields of a workload that the guard needs. Decoding only these saves time when many updates arrive at once.
 type restartable struct {
 	Kind     v1alpha1.WorkloadKind `json:"kind"`
 	Metadata struct {
@@ -110,8 +109,8 @@ type restartable struct {
 	} `json:"spec"`
 }
 
-// glance decodes what the guard looks at in an object of a kind.
-func glance(raw runtime.RawExtension, kind v1alpha1.WorkloadKind) (restartable, error) {
+// decodeRestartable decodes a workload of the given kind into a restartable.
+func decodeRestartable(raw runtime.RawExtension, kind v1alpha1.WorkloadKind) (restartable, error) {
 	var seen restartable
 	if err := json.Unmarshal(raw.Raw, &seen); err != nil {
 		return seen, err
@@ -149,7 +148,7 @@ func (g *guard) history(ctx context.Context, request admission.Request) ([]strin
 	return g.workloads.Inspect(old).Stamps(ctx)
 }
 
-// gather takes the facts that cost no request.
+// gather collects the facts that need no API request.
 func (g *guard) gather(ctx context.Context, request admission.Request, old, updated restartable) (write, error) {
 	facts := write{
 		old:     old.stamp(),
@@ -170,7 +169,7 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 	return facts, nil
 }
 
-// answer puts a verdict into the words of admission.
+// answer turns a verdict into an admission response.
 func answer(decision verdict, target v1alpha1.TargetRef, request admission.Request) admission.Response {
 	response := admission.Allowed("")
 	if decision.effect != allow {

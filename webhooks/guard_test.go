@@ -255,7 +255,7 @@ func TestHistoryIsReadOnlyWhenTheVerdictDependsOnIt(t *testing.T) {
 	}
 }
 
-// What cannot be judged is refused, and said to be no verdict.
+// A write that the guard cannot judge gets an error, not a verdict.
 func TestTheGuardRefusesWhatItCannotJudge(t *testing.T) {
 	broken := errors.New("no API server")
 	for name, fails := range map[string]func(client.ObjectList) bool{
@@ -329,8 +329,7 @@ func TestMalformedObjectsAreABadRequestAndNoPanic(t *testing.T) {
 	}
 }
 
-// Restarts by hand come in numbers, such as from a script, and what each of them costs the API server is what would keep
-// their answers waiting.
+// A script may restart many workloads at once. An API request for each would delay the answers.
 func TestTheGuardReadsNoHistoryForARestartThatIsMadeNow(t *testing.T) {
 	lists := 0
 	g := newGuard(t, interceptor.Funcs{

@@ -22,7 +22,7 @@ import (
 // kickPolicyPath is where the API server finds the validator of policies.
 const kickPolicyPath = "/validate-kick-dev-v1alpha1-kickpolicy"
 
-// kickPolicyValidator refuses policies that do not parse and warns of those that parse and are unwise.
+// kickPolicyValidator refuses invalid policies and warns of questionable ones.
 type kickPolicyValidator struct {
 	// cache reads policies, workloads reads workloads from the cache.
 	cache     client.Reader
@@ -41,17 +41,17 @@ func (v *kickPolicyValidator) ValidateCreate(ctx context.Context, created *v1alp
 	return v.advice(ctx, created, parsed), nil
 }
 
-// ValidateUpdate implements admission.Validator. A fault that was stored before, while the webhook was away, does not stand in
-// the way of labels, finalizers or other corrections.
+// ValidateUpdate implements admission.Validator. It refuses only new faults, so that a fault stored while the webhook was
+// down does not block labels, finalizers or corrections.
 func (v *kickPolicyValidator) ValidateUpdate(ctx context.Context, old, updated *v1alpha1.KickPolicy) (admission.Warnings, error) {
 	parsed, faults := policy.Parse(updated)
 	if len(faults) > 0 {
-		return nil, invalidPolicy(updated, brought(ValidateKickPolicy(old), faults))
+		return nil, invalidPolicy(updated, addedFaults(ValidateKickPolicy(old), faults))
 	}
 	return v.advice(ctx, updated, parsed), nil
 }
 
-// ValidateDelete implements admission.Validator. Nothing stands in the way of a deletion.
+// ValidateDelete implements admission.Validator. It allows every deletion.
 func (*kickPolicyValidator) ValidateDelete(context.Context, *v1alpha1.KickPolicy) (admission.Warnings, error) {
 	return nil, nil
 }
@@ -62,36 +62,36 @@ func ValidateKickPolicy(created *v1alpha1.KickPolicy) field.ErrorList {
 	return faults
 }
 
-// brought are the faults that an update brings in: those that were not known before, wherever in its list each is now.
-func brought(before, after field.ErrorList) field.ErrorList {
+// addedFaults returns the faults that an update adds. A fault that only moved within its list is not new.
+func addedFaults(before, after field.ErrorList) field.ErrorList {
 	known := map[string]int{}
 	for _, fault := range before {
-		known[wherever(fault)]++
+		known[withoutIndexes(fault)]++
 	}
 	var added field.ErrorList
 	for _, fault := range after {
-		if known[wherever(fault)]--; known[wherever(fault)] < 0 {
+		if known[withoutIndexes(fault)]--; known[withoutIndexes(fault)] < 0 {
 			added = append(added, fault)
 		}
 	}
 	return added
 }
 
-// index is the place of an item in a list, within the path of a field.
+// index matches a list index in a field path.
 var index = regexp.MustCompile(`\[\d+\]`)
 
-// wherever is a fault without the places of list items, which move when others are added or removed.
-func wherever(fault *field.Error) string {
+// withoutIndexes formats a fault without list indexes, which shift when items are added or removed.
+func withoutIndexes(fault *field.Error) string {
 	unplaced := *fault
 	unplaced.Field = index.ReplaceAllString(fault.Field, "[]")
 	return unplaced.Error()
 }
 
-// advice collects the warnings about a policy without faults. What cannot be read for them is no reason to refuse it.
+// advice collects the warnings for a valid policy. A failed read costs some warnings and never refuses the policy.
 func (v *kickPolicyValidator) advice(ctx context.Context, judged *v1alpha1.KickPolicy, parsed policy.Policy) admission.Warnings {
 	surroundings, err := v.surroundings(ctx, judged)
 	if err != nil {
-		logf.FromContext(ctx).Error(err, "a policy is admitted without a look at its surroundings")
+		logf.FromContext(ctx).Error(err, "admitting a policy without checking it against its namespace")
 	}
 	return advise(judged, parsed, surroundings)
 }
@@ -104,7 +104,7 @@ func (v *kickPolicyValidator) surroundings(ctx context.Context, judged *v1alpha1
 	}
 	for i := range policies.Items {
 		if other := &policies.Items[i]; other.Name != judged.Name {
-			parsed, _ := policy.Parse(other) // One with a broken selector selects nothing.
+			parsed, _ := policy.Parse(other) // A policy with an invalid selector selects nothing.
 			around.policies = append(around.policies, parsed)
 		}
 	}

@@ -31,8 +31,8 @@ var malformedSelectors = map[string]struct {
 	selector   metav1.LabelSelector
 	path, text string
 }{
-	"a value with spaces (C096)":      {matching("app", "my web"), ".matchLabels", "alphanumeric characters"},
-	"an invalid key (C096)":           {matching("a b", "x"), ".matchLabels", "name part must consist of"},
+	"a value with spaces":             {matching("app", "my web"), ".matchLabels", "alphanumeric characters"},
+	"an invalid key":                  {matching("a b", "x"), ".matchLabels", "name part must consist of"},
 	"an empty key":                    {matching("", "x"), ".matchLabels", "name part must be non-empty"},
 	"a key that is only a prefix":     {matching("kick.dev/", "x"), ".matchLabels", "name part must be non-empty"},
 	"a key with two slashes":          {matching("a/b/c", "x"), ".matchLabels", "optional DNS subdomain prefix"},
@@ -45,13 +45,13 @@ var malformedSelectors = map[string]struct {
 	"a value with a slash":            {matching("app", "a/b"), ".matchLabels", "alphanumeric characters"},
 	"a value with an umlaut":          {matching("app", "büro"), ".matchLabels", "alphanumeric characters"},
 	"a value with a line break":       {matching("app", "a\nb"), ".matchLabels", "alphanumeric characters"},
-	"an unknown operator (C096)":      {expression("app", "Foo", "x"), ".matchExpressions[0].operator", "not a valid selector operator"},
+	"an unknown operator":             {expression("app", "Foo", "x"), ".matchExpressions[0].operator", "not a valid selector operator"},
 	"an operator in small letters":    {expression("app", "in", "x"), ".matchExpressions[0].operator", "not a valid selector operator"},
 	"an operator of node selectors":   {expression("app", "Gt", "1"), ".matchExpressions[0].operator", "not a valid selector operator"},
 	"no operator":                     {expression("app", ""), ".matchExpressions[0].operator", "not a valid selector operator"},
-	"In without values (C096)":        {expression("app", "In"), ".matchExpressions[0].values", "must be specified when `operator` is 'In' or 'NotIn'"},
+	"In without values":               {expression("app", "In"), ".matchExpressions[0].values", "must be specified when `operator` is 'In' or 'NotIn'"},
 	"NotIn without values":            {expression("app", "NotIn"), ".matchExpressions[0].values", "must be specified when `operator` is 'In' or 'NotIn'"},
-	"Exists with values (C096)":       {expression("app", "Exists", "x"), ".matchExpressions[0].values", "may not be specified when `operator` is 'Exists'"},
+	"Exists with values":              {expression("app", "Exists", "x"), ".matchExpressions[0].values", "may not be specified when `operator` is 'Exists'"},
 	"DoesNotExist with values":        {expression("app", "DoesNotExist", "x"), ".matchExpressions[0].values", "may not be specified when `operator` is 'Exists'"},
 	"an invalid key in an expression": {expression("a b", "Exists"), ".matchExpressions[0].key", "name part must consist of"},
 	"no key in an expression":         {expression("", "Exists"), ".matchExpressions[0].key", "name part must be non-empty"},
@@ -105,46 +105,46 @@ var malformedWindows = map[string]struct {
 	window      v1alpha1.Window
 	field, text string
 }{
-	"a range of days that wraps (C060)":    {open("0 0 * * sat-sun", "1h", ""), "cron", "beyond end of range"},
-	"Sunday as 7 (C060)":                   {open("0 0 * * 7", "1h", ""), "cron", "0 (Sunday) to 6"},
-	"a range to 7 (C060)":                  {open("30 10 * * 1-7", "1h", ""), "cron", "0 (Sunday) to 6"},
-	"a zone before the fields (C063)":      {open("TZ=Europe/Paris 0 2 * * *", "1h", ""), "cron", "into the field timeZone"},
-	"a zone in both places (C063)":         {open("TZ=Europe/Paris 0 2 * * *", "1h", "Europe/Paris"), "cron", "into the field timeZone"},
-	"a cron zone before the fields (C063)": {open("CRON_TZ=UTC 0 2 * * *", "1h", ""), "cron", "into the field timeZone"},
-	"nothing but a zone (C063)":            {open("TZ=UTC", "1h", ""), "cron", "into the field timeZone"},
-	"nothing but the beginning of a zone":  {open("TZ=", "1h", ""), "cron", "into the field timeZone"},
-	"a descriptor":                         {open("@daily", "1h", ""), "cron", "descriptors are not supported"},
-	"a descriptor with an interval":        {open("@every 1h", "1h", ""), "cron", "descriptors are not supported"},
-	"a descriptor after a space":           {open(" @hourly", "1h", ""), "cron", "descriptors are not supported"},
-	"no expression":                        {open("", "1h", ""), "cron", "has 0 fields; write five"},
-	"four fields":                          {open("0 2 * *", "1h", ""), "cron", "has 4 fields"},
-	"six fields, with seconds":             {open("0 0 2 * * *", "1h", ""), "cron", "has 6 fields"},
-	"minute 60":                            {open("60 2 * * *", "1h", ""), "cron", "above maximum (59)"},
-	"hour 24":                              {open("0 24 * * *", "1h", ""), "cron", "above maximum (23)"},
-	"day 0":                                {open("0 2 0 * *", "1h", ""), "cron", "below minimum (1)"},
-	"day 32":                               {open("0 2 32 * *", "1h", ""), "cron", "above maximum (31)"},
-	"month 13":                             {open("0 2 * 13 *", "1h", ""), "cron", "above maximum (12)"},
-	"a negative minute":                    {open("-5 2 * * *", "1h", ""), "cron", "failed to parse"},
-	"a step of 0":                          {open("*/0 2 * * *", "1h", ""), "cron", "step of range should be a positive number"},
-	"a name of no day":                     {open("0 2 * * funday", "1h", ""), "cron", "failed to parse"},
-	"words":                                {open("every night at two o'clock", "1h", ""), "cron", "failed to parse"},
-	"the 30th of February":                 {open("0 0 30 2 *", "1h", ""), "cron", "no date ever matches"},
-	"the 31st of short months":             {open("0 0 31 4,6,9,11 *", "1h", ""), "cron", "no date ever matches"},
-	"no duration":                          {open("0 2 * * *", "", ""), "duration", "must be a duration such as 90m"},
-	"a duration in days":                   {open("0 2 * * *", "3d", ""), "duration", "days are written in hours"},
-	"a duration without a unit":            {open("0 2 * * *", "90", ""), "duration", "must be a duration such as 90m"},
-	"a duration in words":                  {open("0 2 * * *", "two hours", ""), "duration", "must be a duration such as 90m"},
-	"a duration beyond all times":          {open("0 2 * * *", "9999999999h", ""), "duration", "must be a duration such as 90m"},
-	"no time at all":                       {open("0 2 * * *", "0s", ""), "duration", "must be positive"},
-	"less than no time":                    {open("0 2 * * *", "-1h", ""), "duration", "must be positive"},
-	"an unknown zone":                      {open("0 2 * * *", "1h", "Europe/Atlantis"), "timeZone", "IANA"},
-	"the zone of the process":              {open("0 2 * * *", "1h", "Local"), "timeZone", "the zone of the process is no zone"},
-	"the zone of the process in small":     {open("0 2 * * *", "1h", "local"), "timeZone", "the zone of the process is no zone"},
-	"an offset for a zone":                 {open("0 2 * * *", "1h", "+02:00"), "timeZone", "IANA"},
-	"a path for a zone":                    {open("0 2 * * *", "1h", "../../etc/passwd"), "timeZone", "IANA"},
-	"an unknown kind":                      {window("Maybe", "0 2 * * *", "1h", ""), "kind", `"Allow", "Deny"`},
-	"a kind in small letters":              {window("allow", "0 2 * * *", "1h", ""), "kind", `"Allow", "Deny"`},
-	"no kind":                              {window("", "0 2 * * *", "1h", ""), "kind", `"Allow", "Deny"`},
+	"a range of days that wraps":          {open("0 0 * * sat-sun", "1h", ""), "cron", "beyond end of range"},
+	"Sunday as 7":                         {open("0 0 * * 7", "1h", ""), "cron", "0 (Sunday) to 6"},
+	"a range to 7":                        {open("30 10 * * 1-7", "1h", ""), "cron", "0 (Sunday) to 6"},
+	"a zone before the fields":            {open("TZ=Europe/Paris 0 2 * * *", "1h", ""), "cron", "in the field timeZone"},
+	"a zone in both places":               {open("TZ=Europe/Paris 0 2 * * *", "1h", "Europe/Paris"), "cron", "in the field timeZone"},
+	"a cron zone before the fields":       {open("CRON_TZ=UTC 0 2 * * *", "1h", ""), "cron", "in the field timeZone"},
+	"nothing but a zone":                  {open("TZ=UTC", "1h", ""), "cron", "in the field timeZone"},
+	"nothing but the beginning of a zone": {open("TZ=", "1h", ""), "cron", "in the field timeZone"},
+	"a descriptor":                        {open("@daily", "1h", ""), "cron", "descriptors are not supported"},
+	"a descriptor with an interval":       {open("@every 1h", "1h", ""), "cron", "descriptors are not supported"},
+	"a descriptor after a space":          {open(" @hourly", "1h", ""), "cron", "descriptors are not supported"},
+	"no expression":                       {open("", "1h", ""), "cron", "has 0 fields; write five"},
+	"four fields":                         {open("0 2 * *", "1h", ""), "cron", "has 4 fields"},
+	"six fields, with seconds":            {open("0 0 2 * * *", "1h", ""), "cron", "has 6 fields"},
+	"minute 60":                           {open("60 2 * * *", "1h", ""), "cron", "above maximum (59)"},
+	"hour 24":                             {open("0 24 * * *", "1h", ""), "cron", "above maximum (23)"},
+	"day 0":                               {open("0 2 0 * *", "1h", ""), "cron", "below minimum (1)"},
+	"day 32":                              {open("0 2 32 * *", "1h", ""), "cron", "above maximum (31)"},
+	"month 13":                            {open("0 2 * 13 *", "1h", ""), "cron", "above maximum (12)"},
+	"a negative minute":                   {open("-5 2 * * *", "1h", ""), "cron", "failed to parse"},
+	"a step of 0":                         {open("*/0 2 * * *", "1h", ""), "cron", "step of range should be a positive number"},
+	"a name of no day":                    {open("0 2 * * funday", "1h", ""), "cron", "failed to parse"},
+	"words":                               {open("every night at two o'clock", "1h", ""), "cron", "failed to parse"},
+	"the 30th of February":                {open("0 0 30 2 *", "1h", ""), "cron", "no date ever matches"},
+	"the 31st of short months":            {open("0 0 31 4,6,9,11 *", "1h", ""), "cron", "no date ever matches"},
+	"no duration":                         {open("0 2 * * *", "", ""), "duration", "must be a duration such as 90m"},
+	"a duration in days":                  {open("0 2 * * *", "3d", ""), "duration", "days are written in hours"},
+	"a duration without a unit":           {open("0 2 * * *", "90", ""), "duration", "must be a duration such as 90m"},
+	"a duration in words":                 {open("0 2 * * *", "two hours", ""), "duration", "must be a duration such as 90m"},
+	"a duration beyond all times":         {open("0 2 * * *", "9999999999h", ""), "duration", "must be a duration such as 90m"},
+	"no time at all":                      {open("0 2 * * *", "0s", ""), "duration", "must be positive"},
+	"less than no time":                   {open("0 2 * * *", "-1h", ""), "duration", "must be positive"},
+	"an unknown zone":                     {open("0 2 * * *", "1h", "Europe/Atlantis"), "timeZone", "IANA"},
+	"the zone of the process":             {open("0 2 * * *", "1h", "Local"), "timeZone", "depends on where KICK runs"},
+	"the zone of the process in small":    {open("0 2 * * *", "1h", "local"), "timeZone", "depends on where KICK runs"},
+	"an offset for a zone":                {open("0 2 * * *", "1h", "+02:00"), "timeZone", "IANA"},
+	"a path for a zone":                   {open("0 2 * * *", "1h", "../../etc/passwd"), "timeZone", "IANA"},
+	"an unknown kind":                     {window("Maybe", "0 2 * * *", "1h", ""), "kind", `"Allow", "Deny"`},
+	"a kind in small letters":             {window("allow", "0 2 * * *", "1h", ""), "kind", `"Allow", "Deny"`},
+	"no kind":                             {window("", "0 2 * * *", "1h", ""), "kind", `"Allow", "Deny"`},
 }
 
 func TestMalformedWindowsAreRefusedWithTheirPlace(t *testing.T) {
@@ -167,13 +167,13 @@ func TestAllFaultsAreReportedAtOnce(t *testing.T) {
 		{"spec.discovery.dependencySelector.matchExpressions[0].values", "must be specified"},
 		{"spec.schedule.windows[0].cron", "timeZone"},
 		{"spec.schedule.windows[0].duration", "72h"},
-		{"spec.schedule.windows[0].timeZone", "process"},
+		{"spec.schedule.windows[0].timeZone", "where KICK runs"},
 		{"spec.schedule.windows[0].kind", "Allow"},
 		{"spec.schedule.windows[2].cron", "no date ever matches"},
 	})
 }
 
-// Neighbours of the faults above that are in order.
+// These policies are valid, but close to the faults above.
 func TestWellFormedPoliciesPass(t *testing.T) {
 	for name, policy := range map[string]*v1alpha1.KickPolicy{
 		"the selector {}":            policyOf(metav1.LabelSelector{}),
@@ -230,7 +230,7 @@ func TestAnUpdateIsRefusedOnlyForFaultsItBrings(t *testing.T) {
 		"a second fault in a bad window":      {scheduled(broken), scheduled(open("0 2 * * 7", "3d", "")), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := brought(ValidateKickPolicy(tc.old), ValidateKickPolicy(tc.updated)); len(got) != tc.faults {
+			if got := addedFaults(ValidateKickPolicy(tc.old), ValidateKickPolicy(tc.updated)); len(got) != tc.faults {
 				t.Errorf("faults %v, want %d", got, tc.faults)
 			}
 		})

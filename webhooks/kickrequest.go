@@ -3,6 +3,7 @@ package webhooks
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -19,7 +20,7 @@ import (
 
 // +kubebuilder:webhook:path=/validate-kick-dev-v1alpha1-kickrequest,mutating=false,failurePolicy=fail,sideEffects=None,groups=kick.dev,resources=kickrequests,verbs=create;update,versions=v1alpha1,name=kickrequest.kick.dev,admissionReviewVersions=v1,timeoutSeconds=5,matchPolicy=Equivalent
 
-// Whether a user may override is asked in the namespace of the request, which takes no right in the whole cluster.
+// The access review for an override is local to the namespace, so KICK needs no cluster-wide permission for it.
 //
 // +kubebuilder:rbac:groups=authorization.k8s.io,resources=localsubjectaccessreviews,verbs=create
 
@@ -29,9 +30,9 @@ const kickRequestPath = "/validate-kick-dev-v1alpha1-kickrequest"
 // verbOverride is the right, on kickrequests, to let a restart pass closed windows and GitOps.
 const verbOverride = "override"
 
-// kickRequestValidator refuses requests that do not fit their workload or that claim what is not so.
+// kickRequestValidator refuses requests with a wrong name, target, requester or time, and overrides without permission.
 type kickRequestValidator struct {
-	// workloads reads workloads from the API server: one that was made a moment ago may be restarted, too.
+	// workloads reads from the API server, because the cache may lack a workload that was just created.
 	workloads *workload.Client
 	// reviews asks the API server about rights.
 	reviews client.Writer
@@ -42,47 +43,43 @@ type kickRequestValidator struct {
 
 // ValidateCreate implements admission.Validator.
 func (v *kickRequestValidator) ValidateCreate(ctx context.Context, created *v1alpha1.KickRequest) (admission.Warnings, error) {
-	faults := validateName(created)
-	misfit, err := v.validateTarget(ctx, created)
-	if err != nil {
-		return nil, apierrors.NewInternalError(err) // anything else would count as a verdict
-	}
-	faults = append(faults, misfit...)
-	claimed, err := v.validateManual(ctx, nil, created)
-	if err != nil {
-		return nil, apierrors.NewInternalError(err)
-	}
-	return nil, invalid("KickRequest", created.Name, append(faults, claimed...))
+	return nil, v.validate(ctx, nil, created, validateName(created))
 }
 
-// ValidateUpdate implements admission.Validator. It looks at what the update changes and at nothing else.
+// ValidateUpdate implements admission.Validator. It checks only the fields that the update changes.
 func (v *kickRequestValidator) ValidateUpdate(ctx context.Context, old, updated *v1alpha1.KickRequest) (admission.Warnings, error) {
 	var faults field.ErrorList
 	if updated.Spec.TargetRef != old.Spec.TargetRef {
 		faults = append(faults, field.Forbidden(targetPath,
 			"is immutable: there is one request per workload, and another workload has another request"))
 	}
-	asks := updated.Spec.Manual != nil && !equality.Semantic.DeepEqual(old.Spec.Manual, updated.Spec.Manual)
-	if asks {
-		misfit, err := v.validateTarget(ctx, updated)
-		if err != nil {
-			return nil, apierrors.NewInternalError(err)
-		}
-		claimed, err := v.validateManual(ctx, old.Spec.Manual, updated)
-		if err != nil {
-			return nil, apierrors.NewInternalError(err)
-		}
-		faults = append(append(faults, misfit...), claimed...)
+	if updated.Spec.Manual == nil || equality.Semantic.DeepEqual(old.Spec.Manual, updated.Spec.Manual) {
+		return nil, invalid("KickRequest", updated.Name, faults)
 	}
-	return nil, invalid("KickRequest", updated.Name, faults)
+	return nil, v.validate(ctx, old.Spec.Manual, updated, faults)
 }
 
-// ValidateDelete implements admission.Validator. Nothing stands in the way of a deletion.
+// validate checks the target and the manual restart, and reports their faults after the given ones.
+func (v *kickRequestValidator) validate(
+	ctx context.Context, old *v1alpha1.ManualRestart, judged *v1alpha1.KickRequest, faults field.ErrorList,
+) error {
+	targetFaults, err := v.validateTarget(ctx, judged)
+	if err != nil {
+		return apierrors.NewInternalError(err) // Any other error would count as a verdict.
+	}
+	manualFaults, err := v.validateManual(ctx, old, judged)
+	if err != nil {
+		return apierrors.NewInternalError(err)
+	}
+	return invalid("KickRequest", judged.Name, slices.Concat(faults, targetFaults, manualFaults))
+}
+
+// ValidateDelete implements admission.Validator. It allows every deletion.
 func (*kickRequestValidator) ValidateDelete(context.Context, *v1alpha1.KickRequest) (admission.Warnings, error) {
 	return nil, nil
 }
 
-// validateTarget finds out what workload bears the name of the target, and compares.
+// validateTarget compares the target with the workload of that name.
 func (v *kickRequestValidator) validateTarget(ctx context.Context, judged *v1alpha1.KickRequest) (field.ErrorList, error) {
 	target := judged.Spec.TargetRef
 	key := workload.Key{Namespace: judged.Namespace, Kind: target.Kind, Name: target.Name}
@@ -99,7 +96,7 @@ func (v *kickRequestValidator) validateTarget(ctx context.Context, judged *v1alp
 	return validateTargetUID(target, found.UID()), nil
 }
 
-// validateManual checks a wish that is new or changed.
+// validateManual checks a new or changed manual restart.
 func (v *kickRequestValidator) validateManual(
 	ctx context.Context, old *v1alpha1.ManualRestart, judged *v1alpha1.KickRequest,
 ) (field.ErrorList, error) {
@@ -118,7 +115,7 @@ func (v *kickRequestValidator) validateManual(
 			return nil, err
 		}
 	}
-	return validateManual(wished{
+	return validateManual(manualInput{
 		old: old, asked: *asked, writer: writer.Username, mayOverride: may, now: v.clock.Now(),
 	}), nil
 }

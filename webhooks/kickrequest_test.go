@@ -22,8 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// requestHandler validates requests, at noon, in a cluster with the Deployment shop/web. The right to override belongs
-// to whom may names.
+// requestHandler validates requests, at noon, in a cluster with the Deployment shop/web. The argument may decides who may override.
 func requestHandler(t testing.TB, may func(authorizationv1.SubjectAccessReviewSpec) bool, get error) admission.Handler {
 	t.Helper()
 	scheme := testScheme(t)
@@ -135,8 +134,8 @@ func TestRequestsFitTheirWorkloadAndClaimNothingFalse(t *testing.T) {
 	}
 }
 
-// The question to the API server holds all that an authorizer may look at.
-func TestAnOverrideIsAskedForWithTheWholeIdentity(t *testing.T) {
+// The access review holds everything that an authorizer may use.
+func TestAnOverrideIsReviewedWithTheWholeIdentity(t *testing.T) {
 	var got authorizationv1.SubjectAccessReviewSpec
 	request := written(t, nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual.Override = true }))
 	request.UserInfo = authenticationv1.UserInfo{
@@ -157,7 +156,7 @@ func TestAnOverrideIsAskedForWithTheWholeIdentity(t *testing.T) {
 	}
 }
 
-func TestNoRightIsAskedForWithoutAnOverride(t *testing.T) {
+func TestNoAccessReviewWithoutAnOverride(t *testing.T) {
 	requestHandler(t, func(authorizationv1.SubjectAccessReviewSpec) bool { t.Error("asked"); return true }, nil).
 		Handle(t.Context(), written(t, nil, asked(nil)))
 }

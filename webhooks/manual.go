@@ -12,37 +12,36 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// askingTolerance is how far from now, either way, the instant of a manual restart may lie: enough for clocks that
-// disagree, too little to ask for the past or the future.
-const askingTolerance = 5 * time.Minute
+// requestedAtTolerance is how far requestedAt may lie from now. It allows for clock skew, but not for backdating or scheduling a restart.
+const requestedAtTolerance = 5 * time.Minute
 
 var (
 	targetPath = field.NewPath("spec", "targetRef")
 	manualPath = field.NewPath("spec", "manual")
 )
 
-// wished is a manual restart with all that its check looks at.
-type wished struct {
-	// old is the wish that is replaced, nil if there is none.
+// manualInput is the input of validateManual.
+type manualInput struct {
+	// old is the manual restart that is replaced, nil if there is none.
 	old   *v1alpha1.ManualRestart
 	asked v1alpha1.ManualRestart
-	// writer is the user name of who writes it, mayOverride whether that user has the right to.
+	// writer is the name of the writing user. mayOverride is true if that user may set override.
 	writer      string
 	mayOverride bool
 	now         time.Time
 }
 
-// validateManual checks that a person asks in their own name, now, and for no more than they may have.
-func validateManual(w wished) field.ErrorList {
+// validateManual checks that the writer uses their own name and the current time, and overrides only with permission.
+func validateManual(w manualInput) field.ErrorList {
 	var faults field.ErrorList
 	if w.asked.RequestedBy != w.writer {
 		faults = append(faults, field.Invalid(manualPath.Child("requestedBy"), w.asked.RequestedBy,
-			fmt.Sprintf("must be the user name of who asks: write %q", w.writer)))
+			fmt.Sprintf("must be your own user name: write %q", w.writer)))
 	}
 	at, atPath := w.asked.RequestedAt, manualPath.Child("requestedAt")
 	shown := at.UTC().Format(metav1.RFC3339Micro)
 	switch {
-	case at.Sub(w.now).Abs() > askingTolerance:
+	case at.Sub(w.now).Abs() > requestedAtTolerance:
 		faults = append(faults, field.Invalid(atPath, shown, fmt.Sprintf("must be within 5 minutes of now, which is %s",
 			w.now.UTC().Format(metav1.RFC3339Micro))))
 	case w.old != nil && at.Before(&w.old.RequestedAt):
@@ -57,7 +56,7 @@ func validateManual(w wished) field.ErrorList {
 	return faults
 }
 
-// validateName checks that a request bears the one name that a request of its workload has.
+// validateName checks that a request has the name derived from its target.
 func validateName(judged *v1alpha1.KickRequest) field.ErrorList {
 	want := request.Name(judged.Spec.TargetRef.Kind, judged.Spec.TargetRef.Name)
 	if judged.Name == want {
@@ -67,7 +66,7 @@ func validateName(judged *v1alpha1.KickRequest) field.ErrorList {
 		fmt.Sprintf("the request of this target is called %q", want))}
 }
 
-// validateTargetUID checks that the target is the workload that bears its name, whose UID is empty if there is none.
+// validateTargetUID compares the target with the UID of the workload, which is empty if the workload does not exist.
 func validateTargetUID(target v1alpha1.TargetRef, uid types.UID) field.ErrorList {
 	switch {
 	case uid == "":

@@ -32,39 +32,39 @@ func matchFaults(t *testing.T, faults field.ErrorList, want []wanted) {
 	}
 }
 
-func TestOneAsksInOnesOwnNameNowAndForWhatOneMayHave(t *testing.T) {
+func TestAManualRestartNeedsOwnNameCurrentTimeAndPermission(t *testing.T) {
 	const (
 		by       = "spec.manual.requestedBy"
 		at       = "spec.manual.requestedAt"
 		override = "spec.manual.override"
 	)
-	asked := func(w *wished) *v1alpha1.ManualRestart { return &w.asked }
+	asked := func(w *manualInput) *v1alpha1.ManualRestart { return &w.asked }
 	for name, tc := range map[string]struct {
-		edit func(*wished)
+		edit func(*manualInput)
 		want []wanted
 	}{
-		"alice, now":                      {func(*wished) {}, nil},
-		"in the name of bob":              {func(w *wished) { asked(w).RequestedBy = "bob" }, []wanted{{by, `write "alice"`}}},
-		"in the name of Alice":            {func(w *wished) { asked(w).RequestedBy = "Alice" }, []wanted{{by, `write "alice"`}}},
-		"in nobody's name":                {func(w *wished) { asked(w).RequestedBy = "" }, []wanted{{by, `write "alice"`}}},
-		"five minutes ago":                {func(w *wished) { asked(w).RequestedAt = micro(noon.Add(-5 * time.Minute)) }, nil},
-		"in five minutes":                 {func(w *wished) { asked(w).RequestedAt = micro(noon.Add(5 * time.Minute)) }, nil},
-		"more than five minutes ago":      {func(w *wished) { asked(w).RequestedAt = micro(noon.Add(-5*time.Minute - 1)) }, []wanted{{at, "within 5 minutes of now, which is 2026-08-06T12:00:00.000000Z"}}},
-		"in more than five minutes":       {func(w *wished) { asked(w).RequestedAt = micro(noon.Add(5*time.Minute + 1)) }, []wanted{{at, "within 5 minutes"}}},
-		"in the year 2100":                {func(w *wished) { asked(w).RequestedAt = micro(noon.AddDate(74, 0, 0)) }, []wanted{{at, "within 5 minutes"}}},
-		"never":                           {func(w *wished) { asked(w).RequestedAt = metav1.MicroTime{} }, []wanted{{at, "within 5 minutes"}}},
-		"now in another zone":             {func(w *wished) { asked(w).RequestedAt = micro(noon.In(time.FixedZone("x", 7200))) }, nil},
-		"before the last wish":            {func(w *wished) { w.old = &v1alpha1.ManualRestart{RequestedAt: micro(noon.Add(time.Microsecond))} }, []wanted{{at, "before the restart asked for at 2026-08-06T12:00:00.000001Z"}}},
-		"after the last wish":             {func(w *wished) { w.old = &v1alpha1.ManualRestart{RequestedAt: micro(noon.Add(-time.Hour))} }, nil},
-		"at the instant of the last wish": {func(w *wished) { w.old = &v1alpha1.ManualRestart{RequestedAt: micro(noon)} }, nil},
-		"an override with the right":      {func(w *wished) { asked(w).Override, w.mayOverride = true, true }, nil},
-		"an override without the right":   {func(w *wished) { asked(w).Override = true }, []wanted{{override, "no right to override kickrequests.kick.dev"}}},
-		"everything wrong at once": {func(w *wished) {
+		"alice, now":                      {func(*manualInput) {}, nil},
+		"in the name of bob":              {func(w *manualInput) { asked(w).RequestedBy = "bob" }, []wanted{{by, `write "alice"`}}},
+		"in the name of Alice":            {func(w *manualInput) { asked(w).RequestedBy = "Alice" }, []wanted{{by, `write "alice"`}}},
+		"in nobody's name":                {func(w *manualInput) { asked(w).RequestedBy = "" }, []wanted{{by, `write "alice"`}}},
+		"five minutes ago":                {func(w *manualInput) { asked(w).RequestedAt = micro(noon.Add(-5 * time.Minute)) }, nil},
+		"in five minutes":                 {func(w *manualInput) { asked(w).RequestedAt = micro(noon.Add(5 * time.Minute)) }, nil},
+		"more than five minutes ago":      {func(w *manualInput) { asked(w).RequestedAt = micro(noon.Add(-5*time.Minute - 1)) }, []wanted{{at, "within 5 minutes of now, which is 2026-08-06T12:00:00.000000Z"}}},
+		"in more than five minutes":       {func(w *manualInput) { asked(w).RequestedAt = micro(noon.Add(5*time.Minute + 1)) }, []wanted{{at, "within 5 minutes"}}},
+		"in the year 2100":                {func(w *manualInput) { asked(w).RequestedAt = micro(noon.AddDate(74, 0, 0)) }, []wanted{{at, "within 5 minutes"}}},
+		"never":                           {func(w *manualInput) { asked(w).RequestedAt = metav1.MicroTime{} }, []wanted{{at, "within 5 minutes"}}},
+		"now in another zone":             {func(w *manualInput) { asked(w).RequestedAt = micro(noon.In(time.FixedZone("x", 7200))) }, nil},
+		"before the last wish":            {func(w *manualInput) { w.old = &v1alpha1.ManualRestart{RequestedAt: micro(noon.Add(time.Microsecond))} }, []wanted{{at, "before the restart asked for at 2026-08-06T12:00:00.000001Z"}}},
+		"after the last wish":             {func(w *manualInput) { w.old = &v1alpha1.ManualRestart{RequestedAt: micro(noon.Add(-time.Hour))} }, nil},
+		"at the instant of the last wish": {func(w *manualInput) { w.old = &v1alpha1.ManualRestart{RequestedAt: micro(noon)} }, nil},
+		"an override with the right":      {func(w *manualInput) { asked(w).Override, w.mayOverride = true, true }, nil},
+		"an override without the right":   {func(w *manualInput) { asked(w).Override = true }, []wanted{{override, "no right to override kickrequests.kick.dev"}}},
+		"everything wrong at once": {func(w *manualInput) {
 			w.asked = v1alpha1.ManualRestart{RequestedBy: "bob", Override: true}
 		}, []wanted{{by, "alice"}, {at, "5 minutes"}, {override, "no right"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := wished{asked: v1alpha1.ManualRestart{RequestedAt: micro(noon), RequestedBy: "alice"}, writer: "alice", now: noon}
+			w := manualInput{asked: v1alpha1.ManualRestart{RequestedAt: micro(noon), RequestedBy: "alice"}, writer: "alice", now: noon}
 			tc.edit(&w)
 			matchFaults(t, validateManual(w), tc.want)
 		})

@@ -10,19 +10,18 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// verdictsOnly passes on what the guard has judged. A question without a verdict gets an HTTP error, by which the API server takes the
-// guard for one that does not answer and goes by the failure policy of its registration. In a review an error would be a refusal,
-// whatever the policy is.
+// verdictsOnly answers with an HTTP error if the guard reaches no verdict. The API server then applies the failure policy.
+// An error inside the review would refuse the write under any failure policy.
 type verdictsOnly struct {
 	next admission.Handler
-	// sight returns why this replica does not see the cluster at present, nil if it does.
+	// sight returns an error while this replica cannot see the cluster.
 	sight func() error
 }
 
-// writerKey is the key under which a context holds the http.ResponseWriter of the question.
+// writerKey is the context key of the http.ResponseWriter.
 type writerKey struct{}
 
-// answerable has the context of each question hold what verdictsOnly answers with. It calls asked before the question is read.
+// answerable puts the http.ResponseWriter into the context, for verdictsOnly. It calls asked before the request is read.
 func answerable(hook http.Handler, asked func()) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked()

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
-// What the guard cannot judge is left to the failure policy of its registration, which goes by the HTTP status.
+// Without a verdict the failure policy decides. The API server applies it on an HTTP error.
 func TestTheGuardRefusesOnlyWhatItHasJudged(t *testing.T) {
 	away := errors.New("the API server is away")
 	unreadable := interceptor.Funcs{List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error { return away }}

@@ -13,11 +13,11 @@ import (
 
 // write is an update of a workload, reduced to what the guard looks at.
 type write struct {
-	// old and updated are the values of the annotation restartedAt before and after, nil where it is absent.
+	// old and updated are the values of the annotation restartedAt before and after, nil if it is absent.
 	old, updated *string
-	// own is true where KICK itself writes, exempt where the writer may restart whatever it likes.
+	// own is true if KICK is the writer. exempt is true if the writer may restart any workload.
 	own, exempt bool
-	// momentary is true for a value that names the present moment, as that of kubectl does: no revision carries it yet.
+	// momentary is true if the value is the current time, as kubectl writes it. No revision carries such a value yet.
 	momentary bool
 	// guards are the policies that select the workload.
 	guards []guarding
@@ -26,27 +26,27 @@ type write struct {
 	historyRead bool
 }
 
-// guarding is what a policy says about foreign restarts.
+// guarding holds the settings of a policy that the guard needs.
 type guarding struct {
 	policy            string
 	mode              v1alpha1.GuardMode
 	suspended, dryRun bool
 }
 
-// rule names what decided about a write.
+// rule names the reason of a verdict.
 type rule string
 
 // The rules, in the order in which they are asked.
 const (
-	// ruleUnchanged: the annotation is what it was.
+	// ruleUnchanged: the annotation keeps its value.
 	ruleUnchanged rule = "Unchanged"
-	// ruleRemoved: the annotation goes, as when a manifest without it replaces the workload.
+	// ruleRemoved: the annotation is removed, as when a manifest without it replaces the workload.
 	ruleRemoved rule = "Removed"
 	// ruleOwnAccount: it is KICK's stamp.
 	ruleOwnAccount rule = "OwnAccount"
 	// ruleExempt: the writer is listed by --guard-exempt-users or --guard-exempt-groups.
 	ruleExempt rule = "Exempt"
-	// ruleNotGuarded: no policy manages the workload, or none that minds.
+	// ruleNotGuarded: no policy manages the workload, or the guard is Off.
 	ruleNotGuarded rule = "NotGuarded"
 	// ruleKnownRevision: a revision of the workload carries the value; this is how a rollback writes.
 	ruleKnownRevision rule = "KnownRevision"
@@ -54,25 +54,25 @@ const (
 	ruleForeignRestart rule = "ForeignRestart"
 )
 
-// effect is what comes of a write.
+// effect is the guard's action on a write.
 type effect int
 
 const (
 	allow effect = iota
 	warn
 	deny
-	// readHistory asks for the history of the workload, and to be judged again.
+	// readHistory asks the caller to read the history and call judge again.
 	readHistory
 )
 
-// verdict is the answer to a write: what decided, and the policy, where one did.
+// verdict is the answer to a write, with the rule and the policy behind it.
 type verdict struct {
 	effect effect
 	rule   rule
 	guarding
 }
 
-// judge decides about an update of a workload.
+// judge applies the rules to an update of a workload.
 func judge(w write) verdict {
 	deciding, guarded := strictest(w.guards)
 	switch {
@@ -97,11 +97,10 @@ func judge(w write) verdict {
 	}
 }
 
-// moment is how far from the present the value of a restart that is made now may be: kubectl drops the fraction of a second,
-// and clocks differ a little.
+// moment is how far a new restartedAt may lie from now. kubectl drops the fraction of a second, and clocks differ a little.
 const moment = 2 * time.Second
 
-// momentary tells whether a value names the present moment in whole seconds, as kubectl writes it. The stamps of KICK have a
+// momentary reports whether a value names the present moment in whole seconds, as kubectl writes it. The stamps of KICK have a
 // fraction, so that a rollback to one of them is never taken for a new restart, however soon it comes.
 func momentary(value *string, now time.Time) bool {
 	if value == nil {
@@ -111,8 +110,8 @@ func momentary(value *string, now time.Time) bool {
 	return err == nil && at.Nanosecond() == 0 && now.Sub(at).Abs() <= moment
 }
 
-// strictest returns the policy that decides, false if there is none: of those in force the one with the strictest guard.
-// Where none is in force, a dry run does not go further than a warning, and after those come suspended policies.
+// strictest returns the deciding policy, false if there is none. Active policies come first, then dry runs, then suspended
+// policies. Among equals the strictest guard wins. A dry run only warns.
 func strictest(policies []guarding) (guarding, bool) {
 	ordered := slices.Clone(policies)
 	for i := range ordered {
@@ -122,7 +121,7 @@ func strictest(policies []guarding) (guarding, bool) {
 	}
 	slices.SortFunc(ordered, func(a, b guarding) int {
 		return cmp.Or(
-			cmp.Compare(absence(a), absence(b)),
+			cmp.Compare(rank(a), rank(b)),
 			-cmp.Compare(strictness(a.mode), strictness(b.mode)),
 			cmp.Compare(a.policy, b.policy))
 	})
@@ -132,8 +131,8 @@ func strictest(policies []guarding) (guarding, bool) {
 	return ordered[0], true
 }
 
-// absence ranks policies: one counts only where there is none of a lower rank.
-func absence(g guarding) int {
+// rank ranks policies. Only the lowest rank counts.
+func rank(g guarding) int {
 	switch {
 	case g.suspended:
 		return 2
@@ -144,7 +143,7 @@ func absence(g guarding) int {
 	}
 }
 
-// strictness orders the modes. One that is not known is the default, Enforce.
+// strictness orders the modes. An unknown mode counts as the default, Enforce.
 func strictness(mode v1alpha1.GuardMode) int {
 	switch mode {
 	case v1alpha1.GuardOff:
@@ -156,12 +155,12 @@ func strictness(mode v1alpha1.GuardMode) int {
 	}
 }
 
-// guardsOf returns what the policies say that select a workload with the labels it has, or with those the write gives
-// it: who takes the label away in the same write restarts a managed workload all the same.
+// guardsOf returns the policies that select the workload before or after the write. Removing a label in the same write
+// therefore does not bypass the guard.
 func guardsOf(policies []v1alpha1.KickPolicy, old, updated labels.Set) []guarding {
 	var guards []guarding
 	for i := range policies {
-		parsed, _ := policy.Parse(&policies[i]) // One with a broken selector selects nothing.
+		parsed, _ := policy.Parse(&policies[i]) // A policy with an invalid selector selects nothing.
 		if !parsed.SelectsWorkload(old) && !parsed.SelectsWorkload(updated) {
 			continue
 		}

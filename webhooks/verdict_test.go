@@ -33,7 +33,7 @@ func foreign(edit func(*write)) write {
 	return w
 }
 
-func TestAMoment(t *testing.T) {
+func TestOnlyTheCurrentWholeSecondIsMomentary(t *testing.T) {
 	now := time.Date(2026, 8, 6, 12, 0, 0, 900e6, time.UTC)
 	for value, want := range map[string]bool{
 		"2026-08-06T12:00:00Z":           true, // kubectl's
@@ -73,7 +73,7 @@ func TestTheGuardRefusesForeignRestartsAndNothingElse(t *testing.T) {
 		"the same value":                            {func(w *write) { w.updated = new("1") }, allow, ruleUnchanged, ""},
 		"no value before and after":                 {func(w *write) { w.old, w.updated = nil, nil }, allow, ruleUnchanged, ""},
 		"the value removed":                         {func(w *write) { w.updated = nil }, allow, ruleRemoved, ""},
-		"an earlier value (C088)":                   {func(w *write) { w.updated = new("0") }, allow, ruleKnownRevision, "web"},
+		"an earlier value":                          {func(w *write) { w.updated = new("0") }, allow, ruleKnownRevision, "web"},
 		"history not read yet":                      {func(w *write) { w.historyRead = false }, readHistory, "", ""},
 		"a value of this moment":                    {func(w *write) { w.historyRead, w.momentary = false, true }, deny, ruleForeignRestart, "web"},
 		"no history":                                {func(w *write) { w.history = nil }, deny, ruleForeignRestart, "web"},

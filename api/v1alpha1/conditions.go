@@ -156,6 +156,14 @@ func (p Phase) Terminal() bool {
 	}
 }
 
+// Ready returns the condition Ready, or the zero condition if KICK has not written a status yet.
+func (s *KickRequestStatus) Ready() metav1.Condition {
+	if ready := meta.FindStatusCondition(s.Conditions, ConditionReady); ready != nil {
+		return *ready
+	}
+	return metav1.Condition{}
+}
+
 // OpenSince returns when the request was last opened, or the zero time if the request has ended. It reads the condition Restarted,
 // because Ready does not change when a failed request reopens.
 func (s *KickRequestStatus) OpenSince() time.Time {

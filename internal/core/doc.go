@@ -3,16 +3,19 @@
 //
 // The packages build on each other in this order, and each holds one part of the model:
 //
-//	deps         what a Pod template consumes                       deps(w), cons(s)
-//	fingerprint  the keyed digest of a source's content             φ(s)
-//	observation  what one sight of a source means, and its date     Ω, obs, β, θ
-//	policy       which workloads and sources the policies cover     D(w), managed
-//	schedule     time windows                                       open(t)
-//	rollout      how far a workload's rollout is                    complete(w), bounds on σ(w)
-//	freshness    whether running Pods provably carry a change       Λ(w), σ(w), stale(w)
-//	gitops       what Argo CD and Flux say about a workload         own(w), synced
-//	gate         may a restart run now                              G(w, t)
-//	request      the state machine of a KickRequest                 Φ, δ, ensure, μ
+//	instant      the earliest and the latest of several times
+//	deps         the sources that a Pod template consumes
+//	fingerprint  the keyed digest of a source's content
+//	observation  whether a source changed, and when
+//	schedule     time windows
+//	policy       which workloads and sources the policies cover
+//	rollout      how far a workload's rollout is
+//	obstacle     why a rollout does not complete
+//	freshness    whether running Pods provably carry a change
+//	gitops       what Argo CD and Flux say about a workload
+//	gate         whether a restart may run now
+//	request      the state machine of a KickRequest
+//	notify       which messages are due, and when to send them
 //
-// docs/model.md explains the model and maps every symbol to its package and test.
+// docs/model.md explains the model and names the tests that prove it.
 package core

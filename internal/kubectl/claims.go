@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/obstacle"
 )
 
-// heldClaims warns, by the name of the workload, of volume claims that would hold up a restart. Who may not read claims is not warned.
+// heldClaims warns of volume claims that would block the restart of a workload. A user who may not list claims gets no warnings.
 func (s *session) heldClaims(ctx context.Context, namespace string, workloads []*workload.Workload) (map[workload.Key]string, error) {
 	var claims corev1.PersistentVolumeClaimList
 	if err := s.client.List(ctx, &claims, client.InNamespace(namespace)); err != nil {

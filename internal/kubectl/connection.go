@@ -1,14 +1,17 @@
 package kubectl
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -18,12 +21,13 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// defaultKickNamespace is where the documentation has KICK installed.
+// defaultKickNamespace is the namespace that the installation guide uses.
 const defaultKickNamespace = "kick-system"
 
-// connection is how a command reaches the cluster: by the flags, which are those of kubectl.
+// connection holds kubectl's flags for reaching the cluster.
 type connection struct {
 	flags         *genericclioptions.ConfigFlags
 	streams       genericiooptions.IOStreams
@@ -37,17 +41,14 @@ type session struct {
 	config *rest.Config
 	client client.WithWatch
 	clock  *servertime.Clock
-	// namespace is the one of -n or of the context.
+	// namespace comes from -n or from the kubeconfig context.
 	namespace string
 }
 
 func scheme() *runtime.Scheme {
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha1.AddToScheme} {
-		if err := add(scheme); err != nil {
-			panic(err) // Only two types under one name can bring this about.
-		}
-	}
+	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
+	utilruntime.Must(v1alpha1.AddToScheme(scheme))
 	return scheme
 }
 
@@ -72,11 +73,46 @@ func (c *connection) open() (*session, error) {
 	return s, nil
 }
 
-// now is the present time on the API server's clock.
+// withSession makes the RunE of a command that needs the cluster.
+func (c *connection) withSession(run func(context.Context, *session, []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, arguments []string) error {
+		s, err := c.open()
+		if err != nil {
+			return err
+		}
+		return run(cmd.Context(), s, arguments)
+	}
+}
+
+// withWorkload makes the RunE of a command whose arguments name a workload.
+func (c *connection) withWorkload(run func(context.Context, *session, workload.Key) error) func(*cobra.Command, []string) error {
+	return c.withSession(func(ctx context.Context, s *session, arguments []string) error {
+		key, err := parseWorkload(s.namespace, arguments)
+		if err != nil {
+			return err
+		}
+		return run(ctx, s, key)
+	})
+}
+
+func (s *session) workloads() *workload.Client {
+	return &workload.Client{Cache: s.client, Live: s.client}
+}
+
+// workload reads a workload that has to exist.
+func (s *session) workload(ctx context.Context, key workload.Key) (*workload.Workload, error) {
+	target, err := s.workloads().Read(ctx, key)
+	if err == nil && target == nil {
+		err = fmt.Errorf("%s is not in namespace %s", shown(key.Kind, key.Name), key.Namespace)
+	}
+	return target, err
+}
+
+// now is the current time on the API server's clock.
 func (s *session) now() time.Time { return s.clock.Now() }
 
-// advised adds to an error what to do about it, where that is known.
-func advised(err error) string {
+// withRemedy adds a remedy to the text of an error, if it knows one.
+func withRemedy(err error) string {
 	text := err.Error()
 	switch {
 	case meta.IsNoMatchError(err) && strings.Contains(text, v1alpha1.GroupVersion.Group):
@@ -88,10 +124,7 @@ func advised(err error) string {
 	}
 }
 
-// localNow is the time of this machine, for what is done without a cluster.
-func localNow() time.Time { return time.Now() }
-
-// say writes a line to standard output, remark one to standard error. Whoever does not read them misses nothing else.
+// say writes a line to standard output, and remark to standard error. Both ignore write errors.
 func (c *connection) say(format string, args ...any) { line(c.streams.Out, format, args...) }
 
 func (c *connection) remark(format string, args ...any) { line(c.streams.ErrOut, format, args...) }

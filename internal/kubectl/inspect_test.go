@@ -49,7 +49,7 @@ func askedFor() *v1alpha1.KickRequest {
 	}}
 }
 
-// Where no webhook asks for the right to override, KICK overrides nothing.
+// Without the webhook that authorizes overrides, KICK ignores them.
 func TestAnOverrideThatKICKIgnoresIsNotExplainedAsOne(t *testing.T) {
 	nights := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "nights"}}
 	nights.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "1h"}}
@@ -64,7 +64,7 @@ func TestAnOverrideThatKICKIgnoresIsNotExplainedAsOne(t *testing.T) {
 	}
 }
 
-func TestNothingIsExpectedOfAKICKThatWorksElsewhere(t *testing.T) {
+func TestNoActionIsExpectedInAnUnwatchedNamespace(t *testing.T) {
 	all := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
 	for argument, want := range map[string]explain.Action{
 		"--watch-namespaces=shop": explain.ActionWait, "--watch-namespaces=bank": explain.ActionNothing,

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 )
 
-// installation is what the arguments of the manager say. Its zero value stands for the defaults of the manager.
+// installation holds the arguments of the installed manager. Nil stands for the manager's defaults.
 type installation struct {
 	deployment *appsv1.Deployment
 	arguments  map[string]string
@@ -44,7 +44,7 @@ func installationOf(deployment *appsv1.Deployment) *installation {
 	return found
 }
 
-// runs tells whether a replica of KICK is ready.
+// runs reports whether a replica of KICK is ready.
 func (i *installation) runs() bool { return i != nil && i.deployment.Status.ReadyReplicas > 0 }
 
 func (i *installation) list(name string) []string {
@@ -57,7 +57,7 @@ func (i *installation) list(name string) []string {
 // watched are the namespaces KICK works in, nil for all.
 func (i *installation) watched() []string { return i.list("watch-namespaces") }
 
-// watches tells whether KICK works in a namespace.
+// watches reports whether KICK works in a namespace.
 func (i *installation) watches(namespace string) bool {
 	watched := i.watched()
 	return watched == nil || slices.Contains(watched, namespace)
@@ -80,7 +80,7 @@ func (i *installation) maxConcurrent() int {
 	return limit
 }
 
-// unchecked tells whether KICK runs without the webhook that asks who may override.
+// unchecked reports whether KICK runs without the webhook that authorizes overrides.
 func (i *installation) unchecked() bool { return i != nil && i.arguments["webhook"] == "false" }
 
 // gitOps says where the objects of Argo CD and Flux are.

@@ -8,7 +8,7 @@ import (
 )
 
 // With watchNamespaces the chart says that there is no control plane of Argo CD to read, and the manager reads none.
-func TestThePluginAsksWhereTheManagerAsks(t *testing.T) {
+func TestThePluginReadsTheSameNamespacesAsTheManager(t *testing.T) {
 	for name, tc := range map[string]struct {
 		argument string
 		want     int

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -27,33 +26,56 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
-// look is at one workload.
+// look holds the facts of one workload at one moment.
 type look struct {
 	*inspector
 	target    *workload.Workload
 	request   *v1alpha1.KickRequest
-	standings map[deps.Source]explain.Standed
+	gathered  request.Facts
+	standings map[deps.Source]explain.SourceState
 	// written is the metadata of the sources that exist and may be seen.
 	written map[deps.Source]*metav1.PartialObjectMetadata
 	notes   []string
-	// blind is true where nothing is known of when the sources changed.
+	// blind is true if no change time is known.
 	blind bool
-	// guessed is true where sources could not be looked at.
+	// guessed is true if the user may not read some source.
 	guessed bool
-	// told counts the sources whose change times are those that the request shows.
-	told int
+	// fromRequest counts the change times that come from the request instead of the ledger.
+	fromRequest int
 }
 
 func (l *look) note(format string, args ...any) {
 	l.notes = append(l.notes, fmt.Sprintf(format, args...))
 }
 
-// gather takes all facts, those that the decision needs and those that only explain it.
+// lookAt gathers the facts of a workload.
+func (i *inspector) lookAt(ctx context.Context, target *workload.Workload) (*look, error) {
+	present, err := i.request(ctx, target)
+	if err != nil {
+		return nil, err
+	}
+	l := &look{
+		inspector: i, target: target, request: present, standings: map[deps.Source]explain.SourceState{},
+		written: map[deps.Source]*metav1.PartialObjectMetadata{},
+	}
+	l.gathered, err = l.gather(ctx)
+	return l, err
+}
+
+func (l *look) input() explain.Input {
+	key := l.target.Key
+	return explain.Input{
+		Namespace: key.Namespace, Kind: key.Kind, Name: key.Name, Now: l.now(), Settings: l.settings(), Request: l.request,
+		Facts: l.gathered, References: l.target.References(), Standings: l.standings,
+	}
+}
+
+// gather reads all facts, including the ones that only explain the decision.
 func (l *look) gather(ctx context.Context) (request.Facts, error) {
 	gatherer := &facts.Gatherer{
 		Scopes: &facts.Scopes{
 			Cache:     l.policies,
-			Workloads: &workload.Client{Cache: l.client, Live: l.client},
+			Workloads: l.workloads(),
 			Sources:   &source.Reader{Cache: l.client, Live: l.client},
 			Records:   l,
 			Reserved:  l.kickNamespace,
@@ -66,14 +88,14 @@ func (l *look) gather(ctx context.Context) (request.Facts, error) {
 		g.Facts.RequestGeneration, g.Facts.Manual = l.request.Generation, l.request.Spec.Manual
 		g.Facts.Denied = l.denied()
 	}
-	if err := l.stand(ctx, gatherer.Scopes); err != nil {
+	if err := l.readSources(ctx, gatherer.Scopes); err != nil {
 		return request.Facts{}, err
 	}
 	if err := g.Refresh(ctx); err != nil {
 		return request.Facts{}, err
 	}
 	g.Facts.Live, g.Facts.Writes = true, l.target.Writes()
-	g.Facts.Unobserved = g.Facts.Unobserved && l.records != nil // Without the ledger this is not known of any source.
+	g.Facts.Unobserved = g.Facts.Unobserved && l.records != nil // Only the ledger shows whether a source is unobserved.
 	l.askOwners(ctx, g)
 	needs := []request.Need{request.NeedRevision, request.NeedPods}
 	if !g.Facts.Evidence.Rollout.Complete {
@@ -90,20 +112,20 @@ func (l *look) gather(ctx context.Context) (request.Facts, error) {
 	}
 	full, err := l.full(ctx, gatherer.Scopes, g.Facts.Scope)
 	g.Facts.Room = request.Room{Asked: true, Full: full}
-	l.judgeSight(g.Facts)
+	l.noteMissingLedger(g.Facts)
 	return g.Facts, err
 }
 
 // denied is the API server's refusal of the stamp, as the request shows it.
 func (l *look) denied() request.Denial {
-	ready := meta.FindStatusCondition(l.request.Status.Conditions, v1alpha1.ConditionReady)
-	if ready == nil || ready.Reason != v1alpha1.ReasonRestartDenied || l.request.Status.CurrentRollout == nil {
+	ready := l.request.Status.Ready()
+	if ready.Reason != v1alpha1.ReasonRestartDenied || l.request.Status.CurrentRollout == nil {
 		return request.Denial{}
 	}
 	return request.Denial{Stamp: l.request.Status.CurrentRollout.Stamp, Message: ready.Message, Until: l.now().Add(time.Minute)}
 }
 
-// askOwners asks the GitOps tools, if a policy does.
+// askOwners reads the GitOps objects if a policy names a provider.
 func (l *look) askOwners(ctx context.Context, g *facts.Gathering) {
 	providers := g.Facts.Scope.Providers()
 	if len(providers) == 0 {
@@ -128,8 +150,7 @@ func (l *look) askOwners(ctx context.Context, g *facts.Gathering) {
 // full says which limit on concurrent restarts is reached, from what the requests show.
 func (l *look) full(ctx context.Context, scopes *facts.Scopes, scope policy.Scope) (string, error) {
 	var list v1alpha1.KickRequestList
-	namespaces := client.InNamespace(metav1.NamespaceAll)
-	err := l.client.List(ctx, &list, namespaces)
+	err := l.client.List(ctx, &list)
 	if apierrors.IsForbidden(err) {
 		l.note("restarts in other namespaces: you may not list kickrequests there, so only those in this one are counted")
 		err = l.client.List(ctx, &list, client.InNamespace(l.target.Key.Namespace))
@@ -156,7 +177,7 @@ func (l *look) full(ctx context.Context, scopes *facts.Scopes, scope policy.Scop
 	return "", nil
 }
 
-// scopeOf the workload of a request. Only those of the same namespace share policies.
+// scopeOf returns the scope of another request's workload. It skips other namespaces, which share no policy with the target.
 func (l *look) scopeOf(ctx context.Context, scopes *facts.Scopes, other *v1alpha1.KickRequest) (policy.Scope, error) {
 	if other.Namespace != l.target.Key.Namespace {
 		return policy.Scope{}, nil
@@ -169,14 +190,14 @@ func (l *look) scopeOf(ctx context.Context, scopes *facts.Scopes, other *v1alpha
 	return scopes.Of(ctx, w)
 }
 
-// Get implements facts.Records: what the ledger says or, where it cannot be read, what the request shows.
+// Get implements facts.Records. It uses the ledger, or the request if the ledger cannot be read.
 func (l *look) Get(key source.Key) *observation.Record {
 	if l.records != nil {
 		if record := l.records.Get(key); record != nil || !l.observe {
 			return l.upToDate(record, l.written[key.Source])
 		}
-	} else if record := l.shownChange(key); record != nil {
-		l.told++
+	} else if record := l.recordFromRequest(key); record != nil {
+		l.fromRequest++
 		return record
 	}
 	if l.observe {
@@ -185,10 +206,10 @@ func (l *look) Get(key source.Key) *observation.Record {
 	return nil
 }
 
-// upToDate is the record of a source as KICK has it in memory: a write of labels or annotations does not get into the ledger,
-// where the version of the source stays behind for good. After a while a running KICK has read whatever was written.
+// upToDate estimates the record that KICK holds in memory. KICK does not store a write of labels or annotations, so the
+// version in the ledger may stay behind for good. A running KICK is assumed to have read every write that is old enough.
 func (l *look) upToDate(record *observation.Record, metadata *metav1.PartialObjectMetadata) *observation.Record {
-	if record == nil || metadata == nil || !l.installed.runs() || l.now().Before(lastWritten(metadata).Add(unrecorded)) {
+	if record == nil || metadata == nil || !l.installed.runs() || l.now().Before(lastWritten(metadata).Add(assumeReadAfter)) {
 		return record
 	}
 	read := *record
@@ -207,8 +228,8 @@ func lastWritten(metadata *metav1.PartialObjectMetadata) time.Time {
 	return last
 }
 
-// shownChange is what the request shows of a source. Which version of it KICK has read the request does not tell.
-func (l *look) shownChange(name source.Key) *observation.Record {
+// recordFromRequest builds a record from the status of the request. The status has no versions, so the current version is assumed.
+func (l *look) recordFromRequest(name source.Key) *observation.Record {
 	if l.request == nil {
 		return nil
 	}
@@ -227,16 +248,16 @@ func (l *look) shownChange(name source.Key) *observation.Record {
 		return nil
 	}
 	record := &observation.Record{ChangedAt: latest}
-	if metadata, err := (&source.Reader{Cache: l.client}).Metadata(context.Background(), name); err == nil && metadata != nil {
+	if metadata := l.written[name.Source]; metadata != nil {
 		record.ResourceVersion = metadata.ResourceVersion
 	}
 	return record
 }
 
-// firstSight is the record that KICK makes of a source it has not seen before, but for its content.
+// firstSight returns the record that KICK would make of a new source, without the digests.
 func (l *look) firstSight(key source.Key) *observation.Record {
-	metadata, err := (&source.Reader{Cache: l.client}).Metadata(context.Background(), key)
-	if err != nil || metadata == nil {
+	metadata := l.written[key.Source]
+	if metadata == nil {
 		return nil
 	}
 	record, _ := observation.Observe(nil, observation.Sight{
@@ -245,20 +266,20 @@ func (l *look) firstSight(key source.Key) *observation.Record {
 	return &record
 }
 
-// unseen notes a source that may not be read, and returns what is known of it all the same.
+// unseen notes that the user may not read a source, and returns its record if there is one.
 func (l *look) unseen(key source.Key, refusal error) *observation.Record {
-	l.standings[key.Source] = explain.Standed{Standing: explain.Unseen, Detail: reasonOf(refusal)}
+	l.standings[key.Source] = explain.SourceState{Standing: explain.Unseen, Detail: reasonOf(refusal)}
 	l.guessed = true
 	record := l.Get(key)
 	if record == nil {
 		return nil
 	}
-	l.standings[key.Source] = explain.Standed{Standing: explain.Counts, Detail: "you may not read its metadata; the time is KICK's"}
+	l.standings[key.Source] = explain.SourceState{Standing: explain.Counts, Detail: "you may not read its metadata; the time is KICK's"}
 	return record
 }
 
-// stand finds out about sources that do not simply count.
-func (l *look) stand(ctx context.Context, scopes *facts.Scopes) error {
+// readSources reads the metadata of each source and determines its standing.
+func (l *look) readSources(ctx context.Context, scopes *facts.Scopes) error {
 	scope, err := scopes.Of(ctx, l.target)
 	if err != nil {
 		return err
@@ -267,7 +288,7 @@ func (l *look) stand(ctx context.Context, scopes *facts.Scopes) error {
 		key := source.Key{Namespace: l.target.Key.Namespace, Source: reference.Source}
 		metadata, err := scopes.Sources.Metadata(ctx, key)
 		if apierrors.IsForbidden(err) {
-			continue // unseen is asked about it.
+			continue // The gatherer calls unseen for this source.
 		}
 		if err != nil {
 			return err
@@ -284,47 +305,47 @@ func (l *look) stand(ctx context.Context, scopes *facts.Scopes) error {
 
 func (l *look) standing(
 	reference deps.Reference, key source.Key, metadata *metav1.PartialObjectMetadata, scope policy.Scope,
-) explain.Standed {
+) explain.SourceState {
 	switch {
 	case metadata == nil && reference.Required:
-		return explain.Standed{Standing: explain.Missing, Detail: "does not exist, and new Pods do not start without it"}
+		return explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and new Pods do not start without it"}
 	case metadata == nil:
-		return explain.Standed{Standing: explain.Missing, Detail: "does not exist, and is optional"}
+		return explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and is optional"}
 	case metadata.Labels[policy.IgnoreLabel] == "true":
-		return explain.Standed{Standing: explain.Ignored, Detail: "has the label " + policy.IgnoreLabel}
+		return explain.SourceState{Standing: explain.Ignored, Detail: "has the label " + policy.IgnoreLabel}
 	case !scope.Managed():
-		return explain.Standed{Standing: explain.NotCovered, Detail: "no policy selects the workload"}
+		return explain.SourceState{Standing: explain.NotCovered, Detail: "no policy selects the workload"}
 	case !scope.AdmitsSource(labels.Set(metadata.Labels)):
-		return explain.Standed{Standing: explain.NotCovered, Detail: "no dependencySelector of the policies selects it"}
+		return explain.SourceState{Standing: explain.NotCovered, Detail: "no dependencySelector of the policies selects it"}
 	}
 	record := l.Get(key)
 	switch {
 	case record == nil && l.records == nil:
-		return explain.Standed{Standing: explain.Unseen, Detail: "when it changed is in the ledger"}
+		return explain.SourceState{Standing: explain.Unseen, Detail: "its change time is in the ledger"}
 	case record == nil:
-		return explain.Standed{Standing: explain.Unobserved, Detail: "KICK has yet to read it for the first time"}
+		return explain.SourceState{Standing: explain.Unobserved, Detail: "KICK has yet to read it for the first time"}
 	case record.ResourceVersion != metadata.ResourceVersion:
-		return explain.Standed{Standing: explain.Unread, Detail: "written since KICK last read it"}
+		return explain.SourceState{Standing: explain.Unread, Detail: "written since KICK last read it"}
 	default:
-		return explain.Standed{Standing: explain.Counts}
+		return explain.SourceState{Standing: explain.Counts}
 	}
 }
 
-// judgeSight says what the missing ledger means.
-func (l *look) judgeSight(gathered request.Facts) {
+// noteMissingLedger notes how an unreadable ledger limits the report.
+func (l *look) noteMissingLedger(gathered request.Facts) {
 	if l.records != nil || l.observe || !gathered.Scope.Managed() {
 		return
 	}
 	switch {
-	case l.told == 0 && len(l.target.References()) > 0:
+	case l.fromRequest == 0 && len(l.target.References()) > 0:
 		l.blind = true
-		l.note("for want of the ledger, when the sources changed is not known, and the Pods cannot be judged")
-	case l.told > 0:
-		l.note("for want of the ledger, the change times are those that the request of the workload shows")
+		l.note("without the ledger, the change times are unknown and the Pods cannot be judged")
+	case l.fromRequest > 0:
+		l.note("without the ledger, the change times come from the request of the workload")
 	}
 }
 
-// reasonOf is what the API server says about a refusal, without the way there.
+// reasonOf returns the API server's own message, without the wrapping errors.
 func reasonOf(err error) string {
 	var status apierrors.APIStatus
 	if errors.As(err, &status) {

@@ -25,12 +25,12 @@ func parseWorkload(namespace string, arguments []string) (workload.Key, error) {
 	plain, _, _ := strings.Cut(strings.ToLower(kind), ".")
 	known, ok := kindNames[plain]
 	if !ok {
-		return workload.Key{}, fmt.Errorf("%q is no kind that KICK restarts: write deployment, statefulset or daemonset", kind)
+		return workload.Key{}, fmt.Errorf("%q is not a kind that KICK restarts: write deployment, statefulset or daemonset", kind)
 	}
 	return workload.Key{Namespace: namespace, Kind: known, Name: name}, nil
 }
 
-// shown is the name of a workload as the commands show it, which they also take.
+// shown formats a workload as kind/name, which the commands also accept.
 func shown(kind v1alpha1.WorkloadKind, name string) string {
 	return strings.ToLower(string(kind)) + "/" + name
 }

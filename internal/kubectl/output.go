@@ -59,9 +59,19 @@ func (v *formatValue) names() []string {
 	return names
 }
 
-// write an object as JSON or YAML, or as text.
+// drawable is the result of a command that offers the formats SVG and HTML.
+type drawable interface {
+	WriteSVG(io.Writer) error
+	WriteHTML(io.Writer) error
+}
+
+// write prints an object in the chosen format.
 func write(out io.Writer, as format, object any, text func(io.Writer) error) error {
 	switch as {
+	case formatSVG:
+		return object.(drawable).WriteSVG(out)
+	case formatHTML:
+		return object.(drawable).WriteHTML(out)
 	case formatJSON:
 		encoder := json.NewEncoder(out)
 		encoder.SetIndent("", "  ")
@@ -79,8 +89,7 @@ func write(out io.Writer, as format, object any, text func(io.Writer) error) err
 	}
 }
 
-// plain shows characters that steer a terminal as kubectl does, instead of sending them to it: much of what is written here, such
-// as the reason of a restart, comes from others.
+// plain escapes terminal control characters as kubectl does. Other users write much of the output, such as the reason of a restart.
 type plain struct{ out io.Writer }
 
 // Write implements io.Writer.

@@ -18,7 +18,7 @@ import (
 // Source: pkg/common/metainfo.go of stakater/Reloader.
 const reloaderInfo = "reloader-meta-info"
 
-// reloaders finds the installations of Stakater Reloader: by what they publish or, where none does, by their Deployments.
+// reloaders finds the installations of Stakater Reloader by their published options, or else by their Deployments.
 func (s *session) reloaders(ctx context.Context) ([]migrate.Reloader, error) {
 	found, all, err := s.publishedReloaders(ctx)
 	if err == nil && len(found) == 0 {
@@ -31,12 +31,12 @@ func (s *session) reloaders(ctx context.Context) ([]migrate.Reloader, error) {
 		s.remark("Not seen: the flags of Reloader, since you may not look for it in all namespaces. Workloads that it restarts by " +
 			"--auto-reload-all or by annotations with other names may be missing.")
 	case len(found) == 0:
-		s.remark("No flags of Reloader were found, so its annotations are read as it reads them without any.")
+		s.remark("No flags of Reloader were found, so its defaults are assumed.")
 	}
 	return found, nil
 }
 
-// publishedReloaders are those that publish how they are set up. What one has left behind counts only if none runs.
+// publishedReloaders reads the published options. Options that a removed Reloader left behind count only if no Reloader runs.
 func (s *session) publishedReloaders(ctx context.Context) (found []migrate.Reloader, all bool, err error) {
 	var list corev1.ConfigMapList
 	if all, err = s.anywhere(ctx, &list, client.MatchingFields{"metadata.name": reloaderInfo}); err != nil {
@@ -66,7 +66,8 @@ func (s *session) publishedReloaders(ctx context.Context) (found []migrate.Reloa
 	return found, all, nil
 }
 
-// confine finds out to which namespaces a Reloader is confined, which it does not publish. It reports false if its Deployment is gone.
+// confine reads a Reloader's namespaces from its Deployment, because it does not publish them. It returns false if the
+// Deployment is gone.
 func (s *session) confine(ctx context.Context, reloader *migrate.Reloader, published string) (bool, error) {
 	var named struct{ Namespace, Name string }
 	if err := json.Unmarshal([]byte(published), &named); err != nil || named.Name == "" {
@@ -87,7 +88,7 @@ func (s *session) confine(ctx context.Context, reloader *migrate.Reloader, publi
 	return true, nil
 }
 
-// deployedReloaders are those whose Deployments can be found.
+// deployedReloaders finds Reloaders by their Deployments.
 func (s *session) deployedReloaders(ctx context.Context) (found []migrate.Reloader, all bool, err error) {
 	var list appsv1.DeploymentList
 	if all, err = s.anywhere(ctx, &list); err != nil {
@@ -109,7 +110,7 @@ func (s *session) deployed(deployment *appsv1.Deployment) migrate.Reloader {
 	return reloader
 }
 
-// anywhere lists objects of all namespaces or, where that is not permitted, of the one that is looked at. It reports which.
+// anywhere lists objects in all namespaces. If that is forbidden, it lists the current namespace and returns false.
 func (s *session) anywhere(ctx context.Context, list client.ObjectList, options ...client.ListOption) (all bool, err error) {
 	if err = s.client.List(ctx, list, options...); !apierrors.IsForbidden(err) {
 		return true, err

@@ -12,11 +12,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
+	watchtools "k8s.io/client-go/tools/watch"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
 )
@@ -38,20 +38,10 @@ func newRestart(c *connection) *cobra.Command {
 			"missing source and the limits on concurrent restarts hold it back in any case.",
 		Example: "  kubectl kick restart deployment/web --reason \"new licence\" --wait",
 		Args:    cobra.RangeArgs(1, 2),
-		RunE: func(cmd *cobra.Command, arguments []string) error {
-			s, err := c.open()
-			if err != nil {
-				return err
-			}
-			key, err := parseWorkload(s.namespace, arguments)
-			if err != nil {
-				return err
-			}
-			return s.restart(cmd.Context(), key, options)
-		},
+		RunE:    c.withWorkload(func(ctx context.Context, s *session, key workload.Key) error { return s.restart(ctx, key, options) }),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&options.reason, "reason", "", "Why, for those who look at the restart later")
+	flags.StringVar(&options.reason, "reason", "", "The reason to record with the restart")
 	flags.BoolVar(&options.override, "override", false, "Do not wait for closed windows and GitOps")
 	flags.BoolVar(&options.wait, "wait", false, "Wait until the restart is live, and fail if it fails")
 	flags.DurationVar(&options.timeout, "timeout", 0, "With --wait, how long to wait; 0 for as long as it takes")
@@ -59,22 +49,19 @@ func newRestart(c *connection) *cobra.Command {
 }
 
 func (s *session) restart(ctx context.Context, key workload.Key, options restartOptions) error {
-	target, err := (&workload.Client{Live: s.client}).Read(ctx, key)
+	target, err := s.workload(ctx, key)
 	if err != nil {
 		return err
 	}
-	if target == nil {
-		return fmt.Errorf("%s is not in namespace %s", shown(key.Kind, key.Name), key.Namespace)
-	}
-	managed, err := s.managed(ctx, target)
+	scope, err := s.scopes().Of(ctx, target)
 	if err != nil {
 		return err
 	}
-	if !managed {
+	if !scope.Managed() {
 		return fmt.Errorf("%s is not managed: no KickPolicy of namespace %s selects it, so KICK does not restart it; "+
 			"`kubectl rollout restart` does", shown(key.Kind, key.Name), key.Namespace)
 	}
-	// Who may not see the installation of KICK may ask all the same.
+	// A user who may not read KICK's Deployment may still ask for a restart.
 	if installed, err := s.installation(ctx); err == nil && !installed.watches(key.Namespace) {
 		return notWatched(key.Namespace)
 	}
@@ -82,11 +69,11 @@ func (s *session) restart(ctx context.Context, key workload.Key, options restart
 	if err != nil {
 		return err
 	}
-	wish := &v1alpha1.ManualRestart{
+	manual := &v1alpha1.ManualRestart{
 		RequestedAt: metav1.NewMicroTime(s.now().UTC().Truncate(time.Microsecond)), RequestedBy: user,
 		Reason: options.reason, Override: options.override,
 	}
-	asked, err := s.ask(ctx, target, wish)
+	asked, err := s.ask(ctx, target, manual)
 	if err != nil {
 		return err
 	}
@@ -94,20 +81,12 @@ func (s *session) restart(ctx context.Context, key workload.Key, options restart
 	if !options.wait {
 		return nil
 	}
-	if options.timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, options.timeout)
-		defer cancel()
-	}
-	return s.await(ctx, asked, wish)
+	ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(options.timeout, 0))
+	defer cancel()
+	return s.await(ctx, asked, manual)
 }
 
-func (s *session) managed(ctx context.Context, target *workload.Workload) (bool, error) {
-	scope, err := (&facts.Scopes{Cache: s.client, Reserved: s.kickNamespace}).Of(ctx, target)
-	return scope.Managed(), err
-}
-
-// user is the name under which the API server knows who runs the command.
+// user asks the API server for the caller's user name.
 func (s *session) user(ctx context.Context) (string, error) {
 	review := &authenticationv1.SelfSubjectReview{}
 	if err := s.client.Create(ctx, review); err != nil {
@@ -116,8 +95,8 @@ func (s *session) user(ctx context.Context) (string, error) {
 	return review.Status.UserInfo.Username, nil
 }
 
-// ask writes the wish to the request of the workload, making one if there is none.
-func (s *session) ask(ctx context.Context, target *workload.Workload, wish *v1alpha1.ManualRestart) (*v1alpha1.KickRequest, error) {
+// ask writes the manual restart to the workload's request, and creates the request if there is none.
+func (s *session) ask(ctx context.Context, target *workload.Workload, manual *v1alpha1.ManualRestart) (*v1alpha1.KickRequest, error) {
 	name := types.NamespacedName{Namespace: target.Key.Namespace, Name: request.Name(target.Key.Kind, target.Key.Name)}
 	asked := &v1alpha1.KickRequest{}
 	lost := func(err error) bool {
@@ -128,7 +107,7 @@ func (s *session) ask(ctx context.Context, target *workload.Workload, wish *v1al
 		if apierrors.IsNotFound(err) {
 			asked = &v1alpha1.KickRequest{
 				ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name},
-				Spec:       v1alpha1.KickRequestSpec{TargetRef: target.TargetRef(), Manual: wish},
+				Spec:       v1alpha1.KickRequestSpec{TargetRef: target.TargetRef(), Manual: manual},
 			}
 			return s.client.Create(ctx, asked)
 		}
@@ -136,7 +115,7 @@ func (s *session) ask(ctx context.Context, target *workload.Workload, wish *v1al
 			return err
 		}
 		old := asked.DeepCopy()
-		asked.Spec.Manual = wish
+		asked.Spec.Manual = manual
 		return s.client.Patch(ctx, asked, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{}))
 	})
 	if err != nil {
@@ -145,8 +124,8 @@ func (s *session) ask(ctx context.Context, target *workload.Workload, wish *v1al
 	return asked, nil
 }
 
-// await follows a request until the restart that was wished for is live.
-func (s *session) await(ctx context.Context, asked *v1alpha1.KickRequest, wish *v1alpha1.ManualRestart) error {
+// await follows a request until the manual restart has ended.
+func (s *session) await(ctx context.Context, asked *v1alpha1.KickRequest, manual *v1alpha1.ManualRestart) error {
 	last := ""
 	var end error
 	look := func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
@@ -161,7 +140,7 @@ func (s *session) await(ctx context.Context, asked *v1alpha1.KickRequest, wish *
 			last = line
 		}
 		var over bool
-		over, end = outcome(r, asked.Generation, wish)
+		over, end = outcome(r, asked.Generation, manual)
 		return over, nil
 	}
 	err := s.follow(ctx, false, asked.ResourceVersion, look)
@@ -177,7 +156,7 @@ func (s *session) await(ctx context.Context, asked *v1alpha1.KickRequest, wish *
 	}
 }
 
-// concerns tells whether the status is about the spec with the wish.
+// concerns reports whether the status reflects the given generation or a later one.
 func concerns(r *v1alpha1.KickRequest, generation int64) bool {
 	return r.Status.ObservedGeneration >= generation
 }
@@ -190,35 +169,33 @@ func progress(r *v1alpha1.KickRequest) string {
 	return line
 }
 
-// outcome tells whether the wish has come to an end, and if it did not come true.
-func outcome(r *v1alpha1.KickRequest, generation int64, wish *v1alpha1.ManualRestart) (over bool, failure error) {
-	if !concerns(r, generation) || !r.Status.Phase.Terminal() || !covered(r, wish) {
+// outcome reports whether the manual restart has ended, and why it failed if it did.
+func outcome(r *v1alpha1.KickRequest, generation int64, manual *v1alpha1.ManualRestart) (over bool, failure error) {
+	if !concerns(r, generation) || !r.Status.Phase.Terminal() || !covered(r, manual) {
 		return false, nil
 	}
 	if r.Status.Phase == v1alpha1.PhaseFailed {
 		return true, fmt.Errorf("the restart failed: %s", progress(r))
 	}
-	ready := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady)
-	if ready != nil && ready.Reason == v1alpha1.ReasonNotManaged {
+	if r.Status.Ready().Reason == v1alpha1.ReasonNotManaged {
 		return true, fmt.Errorf("nothing was restarted: %s", progress(r))
 	}
 	return true, nil
 }
 
-// covered tells whether the last rollout of a request is about the wish, or about one that somebody else put in its place.
-func covered(r *v1alpha1.KickRequest, wish *v1alpha1.ManualRestart) bool {
-	ready := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady)
-	if ready != nil && ready.Reason == v1alpha1.ReasonNotManaged {
-		return true // Nothing is judged then.
+// covered reports whether the last rollout covers this manual restart or a later one.
+func covered(r *v1alpha1.KickRequest, manual *v1alpha1.ManualRestart) bool {
+	if r.Status.Ready().Reason == v1alpha1.ReasonNotManaged {
+		return true // An unmanaged workload gets no rollout to wait for.
 	}
 	if r.Status.CurrentRollout == nil {
 		return false
 	}
 	for _, change := range r.Status.CurrentRollout.Covers {
-		if change.Kind == v1alpha1.Manual && !change.ChangedAt.Time.Before(wish.RequestedAt.Time) {
+		if change.Kind == v1alpha1.Manual && !change.ChangedAt.Time.Before(manual.RequestedAt.Time) {
 			return true
 		}
 	}
 	through := r.Status.CurrentRollout.CoversThrough
-	return through != nil && !through.Time.Before(wish.RequestedAt.Time)
+	return through != nil && !through.Time.Before(manual.RequestedAt.Time)
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // A request in a namespace that KICK does not work in would stay as it is for ever.
-func TestNobodyIsAskedForARestartWhereKICKDoesNotWork(t *testing.T) {
+func TestRestartFailsInAnUnwatchedNamespace(t *testing.T) {
 	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
 	all := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
 	cluster := interceptor.NewClient(
@@ -45,10 +45,10 @@ func TestNobodyIsAskedForARestartWhereKICKDoesNotWork(t *testing.T) {
 	}
 }
 
-// Behind closed windows several people may ask for one restart, and the request keeps the last wish.
-func TestTheWaitForARestartEndsWithThatOfALaterWish(t *testing.T) {
+// Behind closed windows several people may ask for one restart, and the request keeps only the last of them.
+func TestTheWaitEndsWithALaterManualRestart(t *testing.T) {
 	asked := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	wish := &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(asked), RequestedBy: "alice"}
+	manual := &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(asked), RequestedBy: "alice"}
 	for name, c := range map[string]struct {
 		by   string
 		at   time.Time
@@ -65,7 +65,7 @@ func TestTheWaitForARestartEndsWithThatOfALaterWish(t *testing.T) {
 					{Kind: v1alpha1.Manual, Name: c.by, ChangedAt: metav1.NewMicroTime(c.at)},
 				}},
 			}}
-			if over, err := outcome(restarted, 1, wish); over != c.want || err != nil {
+			if over, err := outcome(restarted, 1, manual); over != c.want || err != nil {
 				t.Errorf("over %v, %v, want %v", over, err, c.want)
 			}
 		})

@@ -1,7 +1,6 @@
-// Package kubectl is the plugin `kubectl kick`. It shows what KICK waits for and why, and asks for restarts. What it says
-// about a decision it computes with the core that the controllers use, on facts gathered by the same code; the only
-// things it ever writes are KickRequests, when asked to. It never reads the content of a Secret or ConfigMap, but
-// for the options that Reloader publishes.
+// Package kubectl is the plugin `kubectl kick`. It shows what KICK waits for and why, and asks for restarts. It gathers
+// facts and decides with the same code as the controllers. It writes only KickRequests. It never reads the content of a
+// Secret or ConfigMap, except for the options that Reloader publishes.
 package kubectl
 
 import (
@@ -15,7 +14,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
-// errFindings ends a command that has said all there is to say, and has to exit with 1 all the same.
+// errFindings makes a command exit with 1 and print nothing more.
 var errFindings = errors.New("")
 
 // Run runs the plugin and returns its exit code.
@@ -30,7 +29,7 @@ func Run(ctx context.Context, version string, streams genericiooptions.IOStreams
 		return 0
 	case errors.Is(err, errFindings):
 	default:
-		(&connection{streams: streams}).remark("error: %s", advised(err))
+		(&connection{streams: streams}).remark("error: %s", withRemedy(err))
 	}
 	return 1
 }
@@ -39,7 +38,7 @@ func newVersion(c *connection) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Show the version of the plugin",
-		Long:  "Shows the version of the plugin. `kubectl kick doctor` shows that of KICK in the cluster, too.",
+		Long:  "Shows the version of the plugin. `kubectl kick doctor` shows the version of KICK in the cluster, too.",
 		Args:  cobra.NoArgs,
 		Run:   func(*cobra.Command, []string) { c.say("kubectl kick version %s", c.version) },
 	}

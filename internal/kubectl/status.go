@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/apimachinery/pkg/watch"
@@ -34,13 +34,9 @@ func newStatus(c *connection) *cobra.Command {
 			"of which changes.",
 		Example: "  kubectl kick status -A\n  kubectl kick status -n shop -w\n  kubectl kick status deployment/web --ended",
 		Args:    cobra.MaximumNArgs(2),
-		RunE: func(cmd *cobra.Command, arguments []string) error {
-			s, err := c.open()
-			if err != nil {
-				return err
-			}
-			return s.status(cmd.Context(), options, arguments)
-		},
+		RunE: c.withSession(func(ctx context.Context, s *session, arguments []string) error {
+			return s.status(ctx, options, arguments)
+		}),
 	}
 	flags := cmd.Flags()
 	flags.BoolVarP(&options.everywhere, "all-namespaces", "A", false, "Look at all namespaces")
@@ -77,9 +73,9 @@ func (s *session) status(ctx context.Context, options statusOptions, arguments [
 	default:
 	}
 	table := newStatusTable(s.streams.Out, options.everywhere, options.as == formatWide)
-	find := s.crowd()
+	find := s.namespaceFinder()
 	if len(arguments) > 0 {
-		find = s.single
+		find = s.findOne
 	}
 	for i := range found {
 		table.add(&found[i], s.opening(ctx, &found[i], find), s.now())
@@ -101,13 +97,13 @@ func (s *session) status(ctx context.Context, options statusOptions, arguments [
 	})
 }
 
-// showChange shows what became of a request, its end, too. One that is gone says how it was.
+// showChange prints a changed request, even if it has ended. For a deleted request it prints a remark.
 func (s *session) showChange(ctx context.Context, table *statusTable, kind watch.EventType, r *v1alpha1.KickRequest) error {
 	if kind == watch.Deleted {
 		s.remark("The request of %s in namespace %s is gone.", shown(r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name), r.Namespace)
 		return nil
 	}
-	table.add(r, s.opening(ctx, r, s.single), s.now())
+	table.add(r, s.opening(ctx, r, s.findOne), s.now())
 	return table.flush()
 }
 
@@ -116,7 +112,7 @@ var (
 	listType    = metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"}
 )
 
-// wanted tells which requests are asked for.
+// wanted returns the filter that the flags and arguments describe.
 func (s *session) wanted(options statusOptions, arguments []string) (func(*v1alpha1.KickRequest) bool, error) {
 	if len(arguments) == 0 {
 		return func(r *v1alpha1.KickRequest) bool { return options.ended || !r.Status.Phase.Terminal() }, nil
@@ -159,9 +155,9 @@ func (s *session) nothing(options statusOptions, arguments []string) string {
 	return "Nothing waits " + where + "."
 }
 
-// follow shows changes of requests until the context ends or the callback says so.
+// follow passes changes of requests to the callback until it returns true or the context ends.
 func (s *session) follow(
-	ctx context.Context, everywhere bool, version string, tell func(watch.EventType, *v1alpha1.KickRequest) (bool, error),
+	ctx context.Context, everywhere bool, version string, handle func(watch.EventType, *v1alpha1.KickRequest) (bool, error),
 ) error {
 	for {
 		changes, err := s.client.Watch(ctx, &v1alpha1.KickRequestList{}, s.in(everywhere),
@@ -169,16 +165,16 @@ func (s *session) follow(
 		if err != nil {
 			return fmt.Errorf("watch the requests: %w", err)
 		}
-		done, err := pump(ctx, changes, &version, tell)
+		done, err := pump(ctx, changes, &version, handle)
 		if done || err != nil || ctx.Err() != nil {
 			return err
 		}
 	}
 }
 
-// pump tells of changes until the watch ends, which it does after a while.
+// pump forwards the events of one watch. The API server closes every watch after a while.
 func pump(
-	ctx context.Context, changes watch.Interface, version *string, tell func(watch.EventType, *v1alpha1.KickRequest) (bool, error),
+	ctx context.Context, changes watch.Interface, version *string, handle func(watch.EventType, *v1alpha1.KickRequest) (bool, error),
 ) (bool, error) {
 	defer changes.Stop()
 	for {
@@ -191,11 +187,11 @@ func pump(
 			}
 			changed, ok := event.Object.(*v1alpha1.KickRequest)
 			if !ok {
-				*version = "" // Most likely it is too old: begin anew.
+				*version = "" // The version has probably expired, so start over.
 				return false, nil
 			}
 			*version = changed.ResourceVersion
-			if done, err := tell(event.Type, changed); done || err != nil {
+			if done, err := handle(event.Type, changed); done || err != nil {
 				return done, err
 			}
 		}
@@ -215,7 +211,7 @@ type tabWriter interface {
 	Flush() error
 }
 
-func newStatusTable(out interface{ Write([]byte) (int, error) }, everywhere, wide bool) *statusTable {
+func newStatusTable(out io.Writer, everywhere, wide bool) *statusTable {
 	return &statusTable{out: printers.GetNewTabWriter(out), everywhere: everywhere, wide: wide}
 }
 
@@ -237,12 +233,10 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, opening string, now time.Time
 		t.row("NAMESPACE", head...)
 	}
 	target, status := r.Spec.TargetRef, &r.Status
+	ready := status.Ready()
 	cells := []string{
-		shown(target.Kind, target.Name), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), "-", "-", "-", causes(status),
-	}
-	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
-	if ready != nil {
-		cells[2] = ready.Reason
+		shown(target.Kind, target.Name), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), cmp.Or(ready.Reason, "-"),
+		"-", "-", causes(status),
 	}
 	if opening != "" {
 		cells[3] = until(opening, now)
@@ -251,11 +245,7 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, opening string, now time.Time
 		cells[4] = duration.HumanDuration(now.Sub(latest.Time)) + " ago"
 	}
 	if t.wide {
-		message := "-"
-		if ready != nil {
-			message = strings.Join(strings.Fields(ready.Message), " ")
-		}
-		cells = append(cells, message)
+		cells = append(cells, cmp.Or(strings.Join(strings.Fields(ready.Message), " "), "-"))
 	}
 	t.row(r.Namespace, cells...)
 }
@@ -275,10 +265,7 @@ func until(instant string, now time.Time) string {
 func causes(status *v1alpha1.KickRequestStatus) string {
 	const named = 3
 	var names []string
-	for i, cause := range status.Causes {
-		if i == named {
-			break
-		}
+	for _, cause := range status.Causes[:min(len(status.Causes), named)] {
 		names = append(names, string(cause.Kind)+"/"+cause.Name)
 	}
 	list := strings.Join(names, ", ")

@@ -22,7 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 )
 
-// Who watches one workload is not told of the others, and sees its end.
+// A watch of one workload hides the others and shows the end of its request.
 func TestWatchingOneWorkloadShowsNoOther(t *testing.T) {
 	in := func(name string, phase v1alpha1.Phase) *v1alpha1.KickRequest {
 		return &v1alpha1.KickRequest{
@@ -58,7 +58,7 @@ func TestWatchingOneWorkloadShowsNoOther(t *testing.T) {
 	}
 }
 
-// Who uninstalls what waits for the night does not read that it still does.
+// A workload may be uninstalled while it waits for its window.
 func TestWatchingDoesNotShowWhatIsGoneAsWaiting(t *testing.T) {
 	gone := &v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", ResourceVersion: "7"},
@@ -90,7 +90,7 @@ func TestWatchingDoesNotShowWhatIsGoneAsWaiting(t *testing.T) {
 	}
 }
 
-// That one workload waits for nothing does not mean that nothing waits.
+// Other workloads may be waiting, so the output must not say "Nothing waits".
 func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
 	waiting := &v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-api"},
@@ -124,7 +124,7 @@ func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
 }
 
 // A ConfigMap that a whole namespace consumes leaves hundreds of requests waiting for a few seconds.
-func TestManyThatWaitTakeFewQuestions(t *testing.T) {
+func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 	const many = 200
 	quiet := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
 	quiet.Spec.Restart.QuietPeriod = &metav1.Duration{Duration: time.Minute}

@@ -24,13 +24,13 @@ var unmanaged = []struct {
 	{schema.GroupVersionKind{Group: "apps.openshift.io", Version: "v1", Kind: "DeploymentConfig"}, []string{"spec", "template"}},
 }
 
-// unmanagedWorkloads are those of the kinds that KICK does not restart.
+// unmanagedWorkloads lists the workloads of the kinds that KICK does not restart.
 func (s *session) unmanagedWorkloads(ctx context.Context, everywhere bool) ([]migrate.Workload, error) {
 	var workloads []migrate.Workload
 	for _, kind := range unmanaged {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
-		if err := s.see(ctx, kind.Kind+"s", list, s.in(everywhere)); err != nil {
+		if err := s.listIfAllowed(ctx, kind.Kind+"s", list, s.in(everywhere)); err != nil {
 			return nil, err
 		}
 		for i := range list.Items {
@@ -49,7 +49,7 @@ func unmanagedWorkload(object *unstructured.Unstructured, path []string) (migrat
 		Namespace: object.GetNamespace(), Kind: object.GetKind(), Name: object.GetName(), Annotations: object.GetAnnotations(),
 	}
 	if owner := metav1.GetControllerOfNoCopy(object); owner != nil && owner.Kind == "CronJob" {
-		// A Job is one run of its CronJob, which is what people know.
+		// Report a Job under its CronJob, whose name people know.
 		found.Kind, found.Name = owner.Kind, owner.Name
 	}
 	template, _, err := unstructured.NestedMap(object.Object, path...)

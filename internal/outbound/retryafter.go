@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// retryAfter reads for how long an answer asks to be sent nothing: a number of seconds, or a date. A date is compared to the clock
-// of the receiver, where the answer shows it. What cannot be read asks for nothing.
+// retryAfter parses the header Retry-After: seconds or a date. It compares a date with the header Date, if there is one. An
+// invalid value means no pause.
 //
 // Source: https://www.rfc-editor.org/rfc/rfc9110#field.retry-after
 func retryAfter(header http.Header, now time.Time) time.Duration {

@@ -1,5 +1,5 @@
-// Package outbound sends messages to receivers outside of the cluster. It knows no Kubernetes, and tells nobody where it
-// sends to or what it was answered, but for the kind of a failure.
+// Package outbound sends messages to receivers outside the cluster. It does not depend on Kubernetes. It reports only the
+// kind of a failure, never the destination or the response.
 package outbound
 
 import (
@@ -29,7 +29,7 @@ type Sender struct {
 	userAgent string
 }
 
-// New returns a sender. It follows no redirects: where they lead to, nobody has permitted.
+// New returns a sender. The sender follows no redirects, because they may lead to a host that is not permitted.
 func New(userAgent string) *Sender {
 	transport := &http.Transport{
 		Proxy:                 http.ProxyFromEnvironment,
@@ -66,7 +66,7 @@ func (s *Sender) Send(ctx context.Context, to notify.Endpoint, message notify.Me
 		return notify.Outcome{Failure: failure(err)}
 	}
 	defer func() { _ = response.Body.Close() }()
-	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, maxAnswer)) // What it says does not matter.
+	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, maxAnswer)) // Drained only to reuse the connection.
 	return notify.OutcomeOfStatus(response.StatusCode, retryAfter(response.Header, time.Now()))
 }
 

@@ -61,7 +61,7 @@ func TestARedirectIsNotFollowed(t *testing.T) {
 	}
 }
 
-func TestFailuresSayWhatAndNotWhere(t *testing.T) {
+func TestFailuresDoNotRevealTheURL(t *testing.T) {
 	closed := httptest.NewServer(http.NotFoundHandler())
 	closed.Close()
 	untrusted := httptest.NewTLSServer(http.NotFoundHandler())
@@ -94,7 +94,7 @@ func TestFailuresSayWhatAndNotWhere(t *testing.T) {
 	}
 }
 
-func TestAReceiverThatDoesNotAnswerIsLeft(t *testing.T) {
+func TestASilentReceiverIsAbandoned(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -1,8 +1,7 @@
-// Package registration holds what the webhook registration needs and the markers of controller-gen cannot say: when the
-// API server calls a webhook at all. The chart is generated from it.
+// Package registration defines when the API server calls a webhook, which controller-gen's markers cannot express. The chart
+// is generated from it.
 //
-// A condition that does not hold costs nothing and cannot lock anybody out, because it is evaluated in the API server: a
-// write it skips works while KICK is down.
+// The API server evaluates the conditions itself. A write that they skip costs no call and works while KICK is down.
 package registration
 
 import (
@@ -20,7 +19,7 @@ import (
 const (
 	KickPolicy  = "kickpolicy.kick.dev"
 	KickRequest = "kickrequest.kick.dev"
-	// Guard and Rollback are one webhook, registered twice: restarts may be refused while nobody judges them, rollbacks never.
+	// Guard and Rollback register one handler twice. While KICK is down, the failure policy may refuse restarts but never rollbacks.
 	Guard    = "guard.kick.dev"
 	Rollback = "rollback.kick.dev"
 )
@@ -42,8 +41,8 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 	}
 }
 
-// NamespaceSelector keeps the guard out of the namespaces that the cluster, and KICK itself, need to come back, and out of those
-// that are excluded. It is nil for the other webhooks, which are about KICK's own kinds.
+// NamespaceSelector keeps the guard out of the excluded namespaces, and out of the namespaces that the cluster and KICK need
+// to recover. It is nil for the webhooks of KICK's own kinds.
 func NamespaceSelector(webhook, ownNamespace string, excluded ...string) *metav1.LabelSelector {
 	if webhook != Guard && webhook != Rollback {
 		return nil
@@ -70,7 +69,7 @@ func specWritten() admissionregistrationv1.MatchCondition {
 	}
 }
 
-// notOnlySuspended skips the brake: whoever sets spec.suspend to true, and changes nothing else, must not need KICK for it.
+// notOnlySuspended skips a write that only sets spec.suspend to true. This emergency brake has to work while KICK is down.
 func notOnlySuspended() admissionregistrationv1.MatchCondition {
 	const same = `%s.?spec.orValue({}).all(field, field == "suspend" || object.?spec[?field] == oldObject.?spec[?field])`
 	return admissionregistrationv1.MatchCondition{
@@ -88,7 +87,7 @@ var (
 
 const annotation = "%s.?spec.?template.?metadata.?annotations[?%q]"
 
-// restartWritten holds where the annotation is added or gets another value, the empty one included.
+// restartWritten matches if the annotation is added or changed, even to the empty value.
 func restartWritten() admissionregistrationv1.MatchCondition {
 	return admissionregistrationv1.MatchCondition{
 		Name:       "restart-written",
@@ -96,8 +95,8 @@ func restartWritten() admissionregistrationv1.MatchCondition {
 	}
 }
 
-// rollback holds where a date takes the place of a later one, as when an earlier revision comes back. Dates in UTC, which KICK
-// writes, are in the order of their texts. To compare texts cannot fail, whatever they are; an error here would refuse the write.
+// rollback matches if an earlier date replaces a later one, as when an old revision comes back. It compares texts, because
+// parsing could fail and refuse the write. KICK writes dates in UTC, whose texts sort by time.
 func rollback() admissionregistrationv1.MatchCondition {
 	return admissionregistrationv1.MatchCondition{
 		Name: "rollback",
@@ -106,7 +105,7 @@ func rollback() admissionregistrationv1.MatchCondition {
 	}
 }
 
-// noRollback holds where rollback does not.
+// noRollback is the negation of rollback.
 func noRollback() admissionregistrationv1.MatchCondition {
 	return admissionregistrationv1.MatchCondition{Name: "no-rollback", Expression: "!(" + rollback().Expression + ")"}
 }

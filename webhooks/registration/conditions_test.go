@@ -12,7 +12,7 @@ import (
 
 const kick = "system:serviceaccount:kick-system:kick"
 
-// called tells whether the API server would call a webhook: it would if all conditions hold. Objects are JSON, empty for
+// called reports whether the API server would call a webhook: it would if all conditions hold. Objects are JSON, empty for
 // none.
 func called(t *testing.T, webhook, user, operation, old, updated string) bool {
 	t.Helper()
@@ -103,8 +103,8 @@ func TestTheGuardIsCalledOnlyWhenARestartIsWritten(t *testing.T) {
 	}
 }
 
-// Whoever rolls back in an incident must not need KICK for it: the registration for rollbacks fails open.
-func TestARollbackIsToldFromARestart(t *testing.T) {
+// A rollback during an incident must not depend on KICK, so its registration fails open.
+func TestRollbacksAndRestartsMatchDifferentRegistrations(t *testing.T) {
 	at := func(value string) string { return annotated("1", `{"kubectl.kubernetes.io/restartedAt": "`+value+`"}`) }
 	const former, latter = "2026-12-16T23:30:00.5Z", "2026-12-17T07:00:00Z"
 	for name, tc := range map[string]struct {
@@ -159,7 +159,7 @@ func TestTheValidatorsAreCalledOnlyWhenASpecIsWritten(t *testing.T) {
 	}
 }
 
-// The brake works while KICK is down, and while it acts and cannot be asked.
+// Suspending works while KICK is down, and while only its webhook is unreachable.
 func TestAPolicyIsSuspendedWithoutKICK(t *testing.T) {
 	const acting = `{"spec": {"suspend": false, "restart": {"quietPeriod": "5s"}}}`
 	for name, tc := range map[string]struct {

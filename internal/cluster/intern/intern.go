@@ -1,5 +1,4 @@
-// Package intern lets equal values that many cached objects hold share one copy. It changes nothing about what they say;
-// what it returns must not be modified.
+// Package intern lets cached objects share one copy of equal values. Callers must not modify the values it returns.
 package intern
 
 import (
@@ -10,20 +9,19 @@ import (
 )
 
 const (
-	// maxKnown is how many values are remembered. Beyond it all are forgotten and remembered anew as they come: who holds one
-	// keeps it, and what is common soon is shared again.
+	// maxKnown bounds a pool. A full pool starts over: values in use stay valid, and common values are soon shared again.
 	maxKnown = 8192
 	// maxLength is the longest text that is remembered.
 	maxLength = 256
 )
 
-// Pool remembers values by what they say. The zero value is ready for use.
+// Pool holds shared values by key. The zero value is ready for use.
 type Pool[V any] struct {
 	mu    sync.Mutex
 	known map[string]V
 }
 
-// Share returns the value remembered under the key, or remembers the one that is made of it now.
+// Share returns the value stored under the key. If there is none, it calls value and stores the result.
 func (p *Pool[V]) Share(key string, value func(key string) V) V {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -33,7 +31,7 @@ func (p *Pool[V]) Share(key string, value func(key string) V) V {
 	if p.known == nil || len(p.known) >= maxKnown {
 		p.known = map[string]V{}
 	}
-	key = strings.Clone(key) // What is remembered must not keep alive what it was cut from.
+	key = strings.Clone(key) // A substring would keep its whole parent string in memory.
 	made := value(key)
 	p.known[key] = made
 	return made
@@ -44,8 +42,7 @@ var (
 	sets  Pool[map[string]string]
 )
 
-// String returns a string equal to the given one, the same copy for all. It is meant for what many objects say alike, such
-// as namespaces, kinds and reasons; for what each says differently it is a waste.
+// String returns a shared copy of the text. Use it for common texts such as namespaces, kinds and reasons, not for unique ones.
 func String(text string) string {
 	if text == "" || len(text) > maxLength {
 		return text
@@ -53,7 +50,7 @@ func String(text string) string {
 	return texts.Share(text, func(key string) string { return key })
 }
 
-// Map returns a map equal to the given one, such as labels, the same copy for all.
+// Map returns a shared copy of a map, such as labels.
 func Map(set map[string]string) map[string]string {
 	if len(set) == 0 {
 		return set
@@ -65,7 +62,7 @@ func Map(set map[string]string) map[string]string {
 	return sets.Share(key, func(string) map[string]string { return set })
 }
 
-// keyOf writes a map so that only equal ones look the same: a label or an annotation may hold anything but NUL.
+// keyOf encodes a map unambiguously. Labels and annotations never contain NUL.
 func keyOf(set map[string]string) string {
 	var key strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(set)) {

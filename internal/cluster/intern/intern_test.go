@@ -58,7 +58,7 @@ func TestEqualMapsShareOneCopy(t *testing.T) {
 	}
 }
 
-// However many values come, and from however many sides, each is what it was.
+// Values stay correct while concurrent callers overflow the pool.
 func TestValuesSurviveWhenManyOthersCome(t *testing.T) {
 	var group sync.WaitGroup
 	for side := range 4 {

@@ -22,8 +22,7 @@ const (
 	refreshAnnotation       = "argocd.argoproj.io/refresh"
 )
 
-// argoApplication are the fields of an Application that are read (argoproj/argo-cd,
-// pkg/apis/application/v1alpha1/types.go).
+// argoApplication holds the fields of an Application that KICK reads (argoproj/argo-cd, pkg/apis/application/v1alpha1/types.go).
 type argoApplication struct {
 	Spec struct {
 		Project     string          `json:"project"`
@@ -92,7 +91,7 @@ func parseApplication(options Options, object *unstructured.Unstructured) any {
 		a.Prune, a.SelfHeal = automated.Prune, automated.SelfHeal
 	}
 	// Only this field says that there is an operation. A phase in status.operationState may be left over.
-	if present(object, "operation") {
+	if at(object.Object, "operation") != nil {
 		a.Operation = &gitops.Operation{Message: read.Status.OperationState.Message}
 	}
 	for _, condition := range read.Status.Conditions {
@@ -103,7 +102,7 @@ func parseApplication(options Options, object *unstructured.Unstructured) any {
 	return a
 }
 
-// addResources adds what an Application lists. An object without a sync status is a hook, ignored, or not its own.
+// addResources adds the inventory of an Application. An object without a sync status is a hook, ignored, or owned by another.
 func addResources(a *gitops.Application, resources []argoResource) {
 	for _, resource := range resources {
 		switch {
@@ -115,20 +114,14 @@ func addResources(a *gitops.Application, resources []argoResource) {
 		default:
 			a.Differing++
 		}
-		if id, isWorkload := gitops.IDOf(resource.Group, resource.Kind, resource.Namespace, resource.Name); isWorkload {
+		if id, isWorkload := workloadID(resource.Group, resource.Kind, resource.Namespace, resource.Name); isWorkload {
 			a.Workloads = append(a.Workloads, gitops.ListedWorkload{ID: id, Status: resource.Status})
 		}
 	}
 }
 
-// present tells whether a field has a value.
-func present(object *unstructured.Unstructured, path ...string) bool {
-	value, found, err := unstructured.NestedFieldNoCopy(object.Object, path...)
-	return err == nil && found && value != nil
-}
-
-// plane is the namespace of the control plane of an Application. An Application says it itself from its first comparison
-// on; before that it can only be guessed.
+// plane returns the namespace of an Application's control plane. The status names it after the first comparison; until then
+// plane guesses.
 func (o Options) plane(said, application string) string {
 	switch {
 	case said != "":
@@ -140,7 +133,7 @@ func (o Options) plane(said, application string) string {
 	}
 }
 
-// argoProject are the fields of an AppProject that are read.
+// argoProject holds the fields of an AppProject that KICK reads.
 type argoProject struct {
 	Spec struct {
 		SourceNamespaces []string     `json:"sourceNamespaces"`
@@ -205,13 +198,10 @@ func (r *Reader) argoCD(w *gitops.Workload) gitops.ArgoCD {
 	if facts.Presence != gitops.Readable {
 		return facts
 	}
-	known := map[string]bool{}
-	for _, e := range append(r.watches.indexed(applicationKind, workloadIndex, idKey(w.ID())), r.tracked(w)...) {
-		if a, ok := e.facts.(*gitops.Application); ok && !known[a.String()] {
-			known[a.String()] = true
-			facts.Applications = append(facts.Applications, *a)
-			r.addPlane(facts.Planes, a)
-		}
+	listing := r.watches.indexed(applicationKind, workloadIndex, idKey(w.ID()))
+	for _, a := range factsOf[gitops.Application](append(listing, r.tracked(w)...)) {
+		facts.Applications = append(facts.Applications, *a)
+		r.addPlane(facts.Planes, a)
 	}
 	return facts
 }
@@ -236,11 +226,7 @@ func (r *Reader) addPlane(planes map[string]gitops.Plane, a *gitops.Application)
 	namespace := a.ControllerNamespace
 	plane, known := planes[namespace]
 	if !known {
-		for _, e := range r.watches.named(settingsKind, namespace, settingsName) {
-			if settings, ok := e.facts.(*gitops.Plane); ok {
-				plane = *settings
-			}
-		}
+		plane = r.settings(namespace)
 		plane.Projects = map[string]gitops.Project{}
 	}
 	names := []string{a.ProjectName()}
@@ -248,11 +234,17 @@ func (r *Reader) addPlane(planes map[string]gitops.Plane, a *gitops.Application)
 		names = append(names, global.Project)
 	}
 	for _, name := range names {
-		for _, e := range r.watches.named(projectKind, namespace, name) {
-			if project, ok := e.facts.(*gitops.Project); ok {
-				plane.Projects[name] = *project
-			}
+		for _, project := range factsOf[gitops.Project](r.watches.named(projectKind, namespace, name)) {
+			plane.Projects[name] = *project
 		}
 	}
 	planes[namespace] = plane
+}
+
+// settings returns the settings of a control plane, without its projects.
+func (r *Reader) settings(namespace string) gitops.Plane {
+	if found := factsOf[gitops.Plane](r.watches.named(settingsKind, namespace, settingsName)); len(found) > 0 {
+		return *found[0]
+	}
+	return gitops.Plane{}
 }

@@ -2,8 +2,8 @@ package owner
 
 import "reflect"
 
-// outdated tells whether the spec of an Application is another than the one that Argo CD compared last, which it notes in
-// status.sync.comparedTo: then a comparison is due, and a sync may follow.
+// outdated reports whether the spec of an Application differs from status.sync.comparedTo. A comparison is then due, and a
+// sync may follow.
 func outdated(application map[string]any) bool {
 	spec, _ := at(application, "spec").(map[string]any)
 	for field, present := range comparison(spec) {
@@ -30,7 +30,7 @@ func comparison(spec map[string]any) map[string]any {
 	return compared
 }
 
-// syncSource is where the manifests that a source hydrator has rendered are synced from.
+// syncSource returns the source from which Argo CD syncs hydrated manifests.
 func syncSource(hydrator any) map[string]any {
 	repository := at(hydrator, "syncSource", "repoURL")
 	if repository == nil || repository == "" {
@@ -43,8 +43,8 @@ func syncSource(hydrator any) map[string]any {
 	}
 }
 
-// hydrates tells whether manifests are being rendered that are synced next, or are due to be. Those that a staging branch
-// receives are synced when somebody merges them.
+// hydrates reports whether the hydrator is rendering, or about to render, manifests that Argo CD syncs next. Manifests for a
+// staging branch do not count, because they wait for a merge.
 func hydrates(spec map[string]any, operation any) bool {
 	hydrator := spec["sourceHydrator"]
 	if hydrator == nil || operation == nil || at(hydrator, "hydrateTo") != nil {
@@ -53,8 +53,8 @@ func hydrates(spec map[string]any, operation any) bool {
 	return at(operation, "phase") == "Hydrating" || !equal(hydrator, at(operation, "sourceHydrator"))
 }
 
-// attempt is the phase in which the last operation ended, if it synced what was compared last: Argo CD does not repeat
-// such a sync by itself. It is empty otherwise.
+// attempt returns the final phase of the last operation if it synced the compared revision, and is empty otherwise. Argo CD
+// does not repeat such a sync by itself.
 func attempt(application map[string]any) string {
 	compared, state := at(application, "status", "sync"), at(application, "status", "operationState")
 	result := at(state, "syncResult")
@@ -84,16 +84,15 @@ func at(value any, path ...string) any {
 	return value
 }
 
-// equal tells whether two values mean the same to Argo CD.
+// equal reports whether two values mean the same to Argo CD.
 func equal(a, b any) bool { return reflect.DeepEqual(significant(a, false), significant(b, false)) }
 
-// verbatim are the fields of a source whose content is the user's own. In it, a zero value says something.
+// verbatim lists the free-form fields of a source, in which zero values matter.
 var verbatim = map[string]bool{
 	"valuesObject": true, "commonLabels": true, "commonAnnotations": true, "options": true, "map": true,
 }
 
-// significant returns a value without what is lost when Argo CD notes it: null and empty objects, and zero values of its own
-// fields.
+// significant drops the parts of a value that Argo CD omits from the status: null, empty objects, and zero values of its own fields.
 func significant(value any, own bool) any {
 	switch v := value.(type) {
 	case nil:

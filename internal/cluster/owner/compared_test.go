@@ -96,7 +96,7 @@ func TestManifestsThatAreBeingHydratedAreNotComparedYet(t *testing.T) {
 	}
 }
 
-func TestTheLastSyncWasOfWhatWasCompared(t *testing.T) {
+func TestTheLastSyncCountsOnlyForTheComparedRevision(t *testing.T) {
 	const compared = `status: Synced, revision: c1, comparedTo: {source: {repoURL: r, path: a}}`
 	for name, tc := range map[string]struct{ sync, state, want string }{
 		"the same revision":       {compared, `phase: Succeeded, syncResult: {revision: c1, source: {repoURL: r, path: a}}`, "Succeeded"},

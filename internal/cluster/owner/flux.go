@@ -2,11 +2,11 @@ package owner
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/gitops"
@@ -15,7 +15,7 @@ import (
 // requestedAtAnnotation asks Flux for a reconciliation (fluxcd/pkg, apis/meta).
 const requestedAtAnnotation = "reconcile.fluxcd.io/requestedAt"
 
-// fluxObject are the fields of a Kustomization or HelmRelease that are read (fluxcd/kustomize-controller and
+// fluxObject holds the fields of a Kustomization or HelmRelease that KICK reads (fluxcd/kustomize-controller and
 // fluxcd/helm-controller, api).
 type fluxObject struct {
 	Spec struct {
@@ -62,7 +62,7 @@ func parseFlux(kind string, object *unstructured.Unstructured) any {
 	o := &gitops.FluxObject{
 		Kind: kind, Namespace: object.GetNamespace(), Name: object.GetName(),
 		Deleting: object.GetDeletionTimestamp() != nil, Suspended: read.Spec.Suspend,
-		Remote:     present(object, "spec", "kubeConfig"),
+		Remote:     at(object.Object, "spec", "kubeConfig") != nil,
 		Generation: object.GetGeneration(), ObservedGeneration: read.Status.ObservedGeneration,
 		AttemptedGeneration: read.Status.LastAttemptedGeneration,
 		HasInventory:        read.Status.Inventory != nil,
@@ -86,15 +86,15 @@ func parseFlux(kind string, object *unstructured.Unstructured) any {
 	return o
 }
 
-// workloads are those of the inventory. helm-controller leaves out the namespace of the release where it could not look up
-// whether the kind has namespaces.
+// workloads lists the workloads in the inventory. helm-controller omits the namespace if it could not look up the scope of a
+// kind; the namespace of the release applies then.
 func (f *fluxObject) workloads(release string) []gitops.ID {
 	if f.Status.Inventory == nil {
 		return nil
 	}
 	var ids []gitops.ID
 	for _, entry := range f.Status.Inventory.Entries {
-		if id, isWorkload := gitops.ParseInventoryID(entry.ID); isWorkload {
+		if id, isWorkload := parseInventoryID(entry.ID); isWorkload {
 			id.Namespace = cmp.Or(id.Namespace, release)
 			ids = append(ids, id)
 		}
@@ -102,7 +102,16 @@ func (f *fluxObject) workloads(release string) []gitops.ID {
 	return ids
 }
 
-// facts are what is kept of a condition.
+// parseInventoryID parses <namespace>_<name>_<group>_<kind> (fluxcd/pkg, ssa). It returns false if the object is not a workload.
+func parseInventoryID(value string) (gitops.ID, bool) {
+	parts := strings.Split(value, "_")
+	if len(parts) != 4 {
+		return gitops.ID{}, false
+	}
+	return workloadID(parts[2], parts[3], parts[0], parts[1])
+}
+
+// facts returns the parts of a condition that the cache keeps.
 func (c fluxCondition) facts() gitops.Condition {
 	kept := gitops.Condition{Status: c.Status, Reason: c.Reason, ObservedGeneration: c.ObservedGeneration}
 	if c.Reason == gitops.DependencyNotReady {
@@ -111,16 +120,15 @@ func (c fluxCondition) facts() gitops.Condition {
 	return kept
 }
 
-// checksHealth tells whether a Kustomization waits for the health of what it has applied. Only then do the conditions
-// Reconciling and Healthy say the same of a reconciliation that runs (fluxcd/kustomize-controller, checkHealth).
+// checksHealth reports whether a Kustomization is running its health checks. Only then do the conditions Reconciling and
+// Healthy have the same message (fluxcd/kustomize-controller, checkHealth).
 func checksHealth(generation int64, conditions map[string]fluxCondition) bool {
 	reconciling, healthy := conditions[v1alpha1.ConditionReconciling], conditions["Healthy"]
 	return reconciling.Status == "True" && reconciling.Reason == "Progressing" &&
 		healthy.Status == "Unknown" && healthy.Message == reconciling.Message && healthy.ObservedGeneration == generation
 }
 
-// isNoLater tells whether a reconciliation was asked for before an instant, which has whole seconds. Who asks mostly writes
-// the time; anything else counts as later.
+// isNoLater compares the annotation requestedAt with an instant in whole seconds. A value that is not a time counts as later.
 func isNoLater(asked string, instant metav1.Time) bool {
 	at, err := time.Parse(time.RFC3339, asked)
 	return err == nil && !at.Truncate(time.Second).After(instant.Time)
@@ -139,12 +147,8 @@ func (r *Reader) flux(w *gitops.Workload) gitops.Flux {
 	for _, claim := range gitops.FluxClaims(*w) {
 		found = append(found, r.watches.named(claim.Kind, claim.Namespace, claim.Name)...)
 	}
-	known := map[string]bool{}
-	for _, e := range found {
-		if o, ok := e.facts.(*gitops.FluxObject); ok && !known[o.String()] {
-			known[o.String()] = true
-			facts.Objects = append(facts.Objects, *o)
-		}
+	for _, o := range factsOf[gitops.FluxObject](found) {
+		facts.Objects = append(facts.Objects, *o)
 	}
 	return facts
 }

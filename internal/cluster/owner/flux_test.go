@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
@@ -36,6 +37,25 @@ status:
 			o, ok := parseKustomization(Options{}, read(t, gitops.Kustomization, text)).(*gitops.FluxObject)
 			if !ok || o.CheckingHealth != tc.checking || o.Requested != tc.requested {
 				t.Errorf("checks health: %t, want %t; asked for: %t, want %t", o.CheckingHealth, tc.checking, o.Requested, tc.requested)
+			}
+		})
+	}
+}
+
+func TestParseInventoryID(t *testing.T) {
+	for value, want := range map[string]gitops.ID{
+		"prod_web_apps_Deployment":   {Kind: v1alpha1.Deployment, Namespace: "prod", Name: "web"},
+		"prod_db_apps_StatefulSet":   {Kind: v1alpha1.StatefulSet, Namespace: "prod", Name: "db"},
+		"prod_log_apps_DaemonSet":    {Kind: v1alpha1.DaemonSet, Namespace: "prod", Name: "log"},
+		"prod_web_apps_ReplicaSet":   {},
+		"prod_x__ConfigMap":          {},
+		"prod_web_other_Deployment":  {},
+		"prod_web_apps":              {},
+		"prod_web_apps_Deployment_x": {},
+	} {
+		t.Run(value, func(t *testing.T) {
+			if got, _ := parseInventoryID(value); got != want {
+				t.Errorf("got %v, want %v", got, want)
 			}
 		})
 	}

@@ -3,13 +3,14 @@ package owner
 import (
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
@@ -20,8 +21,7 @@ const (
 	settingsKind    = "ConfigMap"
 )
 
-// What KICK reads of Argo CD and Flux. It writes none of them. The settings of Argo CD, ConfigMaps named argocd-cm, need
-// no right beside that on ConfigMaps.
+// KICK only reads the objects of Argo CD and Flux. Its permission on ConfigMaps already covers argocd-cm.
 //
 // +kubebuilder:rbac:groups=argoproj.io,resources=applications;appprojects,verbs=get;list;watch
 // +kubebuilder:rbac:groups=kustomize.toolkit.fluxcd.io,resources=kustomizations,verbs=get;list;watch
@@ -32,11 +32,11 @@ type kind struct {
 	name     string
 	provider v1alpha1.GitOpsProvider
 	resource schema.GroupVersionResource
-	// parse reads an object into the facts that are kept of it.
+	// parse reduces an object to the facts that the cache keeps.
 	parse func(Options, *unstructured.Unstructured) any
 	// object is the only name that is read, empty for all.
 	object string
-	// of is the kind without which this one is not read.
+	// of names a kind that has to be served before this kind is read.
 	of string
 }
 
@@ -63,7 +63,7 @@ var kinds = map[string]*kind{
 	},
 }
 
-// kindsOf lists the kinds of a provider, those first that others depend on.
+// kindsOf lists the kinds of the providers, each after the kind it depends on.
 func kindsOf(providers []v1alpha1.GitOpsProvider) []*kind {
 	var list []*kind
 	for _, name := range []string{applicationKind, projectKind, settingsKind, gitops.Kustomization, gitops.HelmRelease} {
@@ -80,16 +80,39 @@ func kindsOf(providers []v1alpha1.GitOpsProvider) []*kind {
 type entry struct {
 	metav1.ObjectMeta
 
+	kind  string
 	facts any
 }
 
 var _ runtime.Object = (*entry)(nil)
 
-// GetObjectKind implements runtime.Object. Which kind an entry is of, its facts tell.
+// GetObjectKind implements runtime.Object.
 func (*entry) GetObjectKind() schema.ObjectKind { return schema.EmptyObjectKind }
 
 // DeepCopyObject implements runtime.Object. An entry is never modified.
 func (e *entry) DeepCopyObject() runtime.Object { return e }
+
+// factsOf returns the facts of type T among the entries, once for each object.
+func factsOf[T any](entries []*entry) []*T {
+	var found []*T
+	seen := sets.New[string]()
+	for _, e := range entries {
+		key := e.kind + "/" + e.Namespace + "/" + e.Name
+		if facts, ok := e.facts.(*T); ok && !seen.Has(key) {
+			seen.Insert(key)
+			found = append(found, facts)
+		}
+	}
+	return found
+}
+
+// workloadID returns the ID of an inventory entry. It returns false if the object is not a workload.
+func workloadID(group, kind, namespace, name string) (gitops.ID, bool) {
+	if group != gitops.WorkloadsGroup || !workload.Known(v1alpha1.WorkloadKind(kind)) {
+		return gitops.ID{}, false
+	}
+	return gitops.ID{Kind: v1alpha1.WorkloadKind(kind), Namespace: namespace, Name: name}, true
+}
 
 // parse reads an object into an entry.
 func (r *Reader) parse(k *kind, object *unstructured.Unstructured) *entry {
@@ -97,12 +120,12 @@ func (r *Reader) parse(k *kind, object *unstructured.Unstructured) *entry {
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: object.GetNamespace(), Name: object.GetName(), UID: object.GetUID(), ResourceVersion: object.GetResourceVersion(),
 		},
-		facts: k.parse(r.options, object),
+		kind: k.name, facts: k.parse(r.options, object),
 	}
 }
 
-// decode reads the fields of an object that a struct names. A field of another type than expected ends it: what follows
-// stays zero, and zero facts permit nothing.
+// decode fills a struct from an object. It stops at a field of an unexpected type. The remaining fields stay zero, and zero
+// facts permit nothing.
 func decode(object *unstructured.Unstructured, into any) {
 	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, into)
 }

@@ -1,20 +1,19 @@
-// Package owner reads the objects of Argo CD and Flux into facts. It depends on neither of the two: their kinds are looked
-// for while KICK runs, watched as soon as the API server serves them and dropped when it no longer does. It gives no
-// verdict.
+// Package owner reads the objects of Argo CD and Flux into facts, which package gitops judges. Neither tool has to be
+// installed: the reader discovers their kinds at run time and watches them while the API server serves them.
 package owner
 
 import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -23,26 +22,25 @@ import (
 
 // Options of the reader.
 type Options struct {
-	// Namespaces are where KICK manages workloads; empty for the whole cluster. Then nothing is asked of the cluster as a
-	// whole, but of each of these and of ArgoCDNamespaces.
+	// Namespaces are where KICK manages workloads, empty for the whole cluster. If set, the reader watches only these and
+	// ArgoCDNamespaces.
 	Namespaces []string
-	// ArgoCDNamespaces are those of the control planes of Argo CD.
+	// ArgoCDNamespaces are the namespaces of Argo CD's control planes.
 	ArgoCDNamespaces []string
 	// LocalDestinations are names and URLs under which Argo CD knows this cluster, beside its own.
 	LocalDestinations []string
 }
 
-// liveTimeout bounds the reads of one live look.
+// liveTimeout bounds one call of Live.
 const liveTimeout = 10 * time.Second
 
 // Reader reads GitOps objects, from its own caches and live. Its callbacks have to be set before it starts.
 type Reader struct {
-	// Wanted says which providers policies name now. What nobody wants is not looked for.
+	// Wanted returns the providers that policies name now. The reader discovers only their kinds.
 	Wanted func(context.Context) ([]v1alpha1.GitOpsProvider, error)
-	// Changed is called with the workloads that an object lists or listed when something about it changed that facts
-	// show.
+	// Changed is called when the facts of an object change, with the workloads that the object lists or listed.
 	Changed func(context.Context, []workload.Key)
-	// ChangedUnlisted is called when an object changed that keeps no list of its workloads.
+	// ChangedUnlisted is called when an object without an inventory changes.
 	ChangedUnlisted func(context.Context)
 	// Turned is called when a tool has become readable, or no longer is.
 	Turned func(context.Context)
@@ -93,14 +91,14 @@ func (r *Reader) availability(provider v1alpha1.GitOpsProvider) gitops.Availabil
 	return now
 }
 
-// Presence of a tool, as far as it was looked for.
+// Presence reports whether a tool is installed and readable.
 func (r *Reader) Presence(ctx context.Context, provider v1alpha1.GitOpsProvider) gitops.Presence {
 	r.settle(ctx, []v1alpha1.GitOpsProvider{provider})
 	return r.watches.availability(provider).Presence
 }
 
-// Live reads the owners of a workload anew from the API server. The caches of different kinds are not in step: a change
-// that the owner made to a source may be seen before the state in which the owner made it.
+// Live reads the owners of a workload from the API server. The caches of different kinds are not in step: KICK may see a
+// changed source before it sees the sync that changed it.
 func (r *Reader) Live(ctx context.Context, facts gitops.Facts) (gitops.Facts, error) {
 	ctx, cancel := context.WithTimeout(ctx, liveTimeout)
 	defer cancel()
@@ -125,19 +123,12 @@ func (r *Reader) Live(ctx context.Context, facts gitops.Facts) (gitops.Facts, er
 
 // without returns the facts without an object.
 func without(facts gitops.Facts, gone *v1alpha1.Owner) gitops.Facts {
-	var applications []gitops.Application
-	for _, a := range facts.ArgoCD.Applications {
-		if gone.Kind != applicationKind || a.Namespace != gone.Namespace || a.Name != gone.Name {
-			applications = append(applications, a)
-		}
-	}
-	var objects []gitops.FluxObject
-	for _, o := range facts.Flux.Objects {
-		if gone.Kind != o.Kind || o.Namespace != gone.Namespace || o.Name != gone.Name {
-			objects = append(objects, o)
-		}
-	}
-	facts.ArgoCD.Applications, facts.Flux.Objects = applications, objects
+	facts.ArgoCD.Applications = slices.DeleteFunc(slices.Clone(facts.ArgoCD.Applications), func(a gitops.Application) bool {
+		return gone.Kind == applicationKind && a.Namespace == gone.Namespace && a.Name == gone.Name
+	})
+	facts.Flux.Objects = slices.DeleteFunc(slices.Clone(facts.Flux.Objects), func(o gitops.FluxObject) bool {
+		return gone.Kind == o.Kind && o.Namespace == gone.Namespace && o.Name == gone.Name
+	})
 	return facts
 }
 

@@ -26,10 +26,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
-// patience only ends a test that has failed.
+// patience is the timeout of a failing test.
 const patience = 20 * time.Second
 
-// bed is a Reader on a fake API server, with what it called back.
+// bed is a Reader on a fake API server. It records the callbacks.
 type bed struct {
 	*Reader
 	t       *testing.T
@@ -104,7 +104,7 @@ func (b *bed) serve(names ...string) {
 
 func (b *bed) looks() {
 	b.t.Helper()
-	if err := b.look(b.t.Context()); err != nil {
+	if err := b.discover(b.t.Context()); err != nil {
 		b.t.Fatal(err)
 	}
 }
@@ -118,7 +118,7 @@ func (b *bed) eventually(what string, holds func() bool) {
 	}
 }
 
-// settles waits until a provider is of the presence.
+// settles waits until a provider has the given presence.
 func (b *bed) settles(provider v1alpha1.GitOpsProvider, presence gitops.Presence) {
 	b.t.Helper()
 	b.eventually("the presence is another", func() bool { return b.watches.availability(provider).Presence == presence })
@@ -224,7 +224,7 @@ func TestKindsAreWatchedWhileTheyAreServed(t *testing.T) {
 	}
 }
 
-func TestNothingIsAskedThatNobodyWants(t *testing.T) {
+func TestUnwantedKindsCostNoRequest(t *testing.T) {
 	b := newBed(t, Options{})
 	b.serve(applicationKind, projectKind, gitops.Kustomization, gitops.HelmRelease)
 	b.wanted = nil
@@ -247,7 +247,7 @@ func TestNothingIsAskedThatNobodyWants(t *testing.T) {
 	}
 }
 
-func TestWithNamespacesNothingIsAskedOfTheClusterAsAWhole(t *testing.T) {
+func TestANamespacedReaderMakesNoClusterWideRequest(t *testing.T) {
 	b := newBed(t, Options{Namespaces: []string{"shop", "argocd"}, ArgoCDNamespaces: []string{"argocd"}},
 		newApplication("argocd", "shop", "", "web"), newApplication("other", "other", "", "api"))
 	b.serve(applicationKind, projectKind)
@@ -263,8 +263,8 @@ func TestWithNamespacesNothingIsAskedOfTheClusterAsAWhole(t *testing.T) {
 	}
 }
 
-// The tools mostly live in namespaces of their own. Whoever is told that their objects do not exist looks in the wrong place.
-func TestWhatIsOutsideOfTheNamespacesIsNotSaidToBeNowhere(t *testing.T) {
+// The tools usually have their own namespaces. "Does not exist" would send the user looking in the wrong place.
+func TestAnOwnerOutsideTheNamespacesIsNotReportedAsMissing(t *testing.T) {
 	b := newBed(t, Options{Namespaces: []string{"shop"}}, newApplication("argocd", "shop", "", "web"), newApplication("shop", "own", "", "api"))
 	b.serve(applicationKind, projectKind, gitops.Kustomization)
 	b.looks()
@@ -289,7 +289,7 @@ func TestWhatIsOutsideOfTheNamespacesIsNotSaidToBeNowhere(t *testing.T) {
 	}
 }
 
-func TestAKindThatMayNotBeReadIsUnreadableUntilItMay(t *testing.T) {
+func TestAForbiddenKindIsUnreadableUntilPermitted(t *testing.T) {
 	b := newBed(t, Options{})
 	b.refused["appprojects"] = true
 	b.serve(applicationKind, projectKind)
@@ -355,7 +355,7 @@ func TestEventsWakeTheWorkloadsTheyConcern(t *testing.T) {
 	b.wakes("shop/Deployment/web", "unlisted")
 }
 
-func TestFactsHoldWhatConcernsTheWorkload(t *testing.T) {
+func TestFactsHoldOnlyTheObjectsOfTheWorkload(t *testing.T) {
 	named := newApplication("argocd", "named", "")
 	b := newBed(t, Options{LocalDestinations: []string{"here"}},
 		newApplication("argocd", "shop", "p", "web"), named, newApplication("team", "named", ""), newApplication("team", "other", "", "api"),
@@ -385,7 +385,7 @@ func TestFactsHoldWhatConcernsTheWorkload(t *testing.T) {
 	}
 }
 
-func TestALiveLookSeesWhatTheCacheDoesNot(t *testing.T) {
+func TestLiveReadsPastTheCache(t *testing.T) {
 	web := gitops.ID{Kind: v1alpha1.Deployment, Namespace: "shop", Name: "web"}
 	cached := gitops.Facts{
 		Workload: gitops.Workload{Kind: web.Kind, Namespace: web.Namespace, Name: web.Name},
@@ -428,7 +428,7 @@ func TestALiveLookSeesWhatTheCacheDoesNot(t *testing.T) {
 	})
 }
 
-func TestFactsWaitForTheFirstLook(t *testing.T) {
+func TestFactsWaitForTheFirstDiscovery(t *testing.T) {
 	b := newBed(t, Options{}, newApplication("argocd", "shop", "", "web"))
 	b.serve(applicationKind, projectKind)
 	done := make(chan gitops.Facts)

@@ -8,8 +8,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
-// changed tells which workloads an event concerns: those that the object lists or listed, and for what several
-// Applications share those of all of them.
+// changed calls Changed with the workloads that an object lists or listed. For a project or the settings, these are the
+// workloads of all affected Applications.
 func (r *Reader) changed(ctx context.Context, old, next *entry) {
 	var ids []gitops.ID
 	for _, e := range []*entry{old, next} {
@@ -43,8 +43,7 @@ func (r *Reader) changed(ctx context.Context, old, next *entry) {
 	}
 }
 
-// usersOf returns the workloads of the Applications for which a project counts, or of all in the control plane if it is
-// nil or one from which others inherit.
+// usersOf returns the workloads of the Applications in a project. For a nil or global project, it covers the whole control plane.
 func (r *Reader) usersOf(plane string, project *gitops.Project) []gitops.ID {
 	if project != nil && r.global(plane, project.Name) {
 		project = nil
@@ -58,12 +57,7 @@ func (r *Reader) usersOf(plane string, project *gitops.Project) []gitops.ID {
 	return ids
 }
 
-// global tells whether projects inherit from a project.
+// global reports whether projects inherit from a project.
 func (r *Reader) global(plane, project string) bool {
-	for _, e := range r.watches.named(settingsKind, plane, settingsName) {
-		if settings, ok := e.facts.(*gitops.Plane); ok {
-			return slices.ContainsFunc(settings.Globals, func(g gitops.GlobalProject) bool { return g.Project == project })
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.settings(plane).Globals, func(g gitops.GlobalProject) bool { return g.Project == project })
 }

@@ -20,7 +20,7 @@ import (
 
 // Indexes of the caches.
 const (
-	// workloadIndex finds objects by the workloads they list; its values are those of idKey.
+	// workloadIndex finds objects by the workloads they list; idKey makes its values.
 	workloadIndex = "workload"
 	// nameIndex finds Applications by their name, in any namespace.
 	nameIndex = "name"
@@ -73,14 +73,14 @@ func listedBy(e *entry) []gitops.ID {
 	}
 }
 
-// watch is the running watch of one kind: an informer for each namespace that is looked at, or one for all.
+// watch is the running watch of one kind: an informer for each watched namespace, or one for all.
 type watch struct {
 	kind      *kind
 	informers []cache.SharedIndexInformer
 	stop      context.CancelFunc
 
 	mu sync.Mutex
-	// failure is why the objects could not be listed, empty if they could; failedAt are the versions of the caches then.
+	// failure says why the list failed, empty if it worked. failedAt holds the versions of the caches at that time.
 	failure  string
 	failedAt []string
 	// suspect is true once the API server has said that it does not know the kind.
@@ -156,14 +156,14 @@ func entryOf(object any) *entry {
 	return e
 }
 
-// same tells whether two states of an object show the same facts. Most writes of a status change none: Argo CD and Flux
-// note every few minutes that they have looked.
+// same reports whether two states of an object have the same facts. Argo CD and Flux write a status every few minutes, and
+// most of these writes change no fact.
 func same(old, next *entry) bool {
 	return old != nil && next != nil && old.UID == next.UID && reflect.DeepEqual(old.facts, next.facts)
 }
 
-// failed notes that objects could not be listed. What is missing a right or a kind will be missing it for a while; other
-// failures are tried again within seconds, on what is cached.
+// failed records a failed list or watch. A missing permission or kind lasts a while and is reported. The informer retries
+// other failures within seconds, and the cache stays in use.
 func (r *Reader) failed(ctx context.Context, w *watch, err error) {
 	w.mu.Lock()
 	before := w.failure
@@ -194,7 +194,7 @@ func (w *watch) versions() []string {
 	return versions
 }
 
-// recovered forgets a failure after which every cache has read something, and tells whether there was one.
+// recovered clears a failure once every cache has advanced, and reports whether it cleared one.
 func (w *watch) recovered() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -10,13 +10,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
-// watches are the watches of all kinds, and what is known of the kinds that are not watched.
+// watches holds the running watches and the kinds known to be absent.
 type watches struct {
 	mu      sync.Mutex
 	running map[string]*watch
 	// absent holds the kinds that were looked for and are not served.
 	absent map[string]bool
-	// news is closed, and made anew, whenever something above changes.
+	// news is closed and replaced whenever the fields above change.
 	news chan struct{}
 }
 
@@ -24,7 +24,7 @@ func (s *watches) init() {
 	s.running, s.absent, s.news = map[string]*watch{}, map[string]bool{}, make(chan struct{})
 }
 
-// announce lets all who wait for news look again.
+// announce wakes the callers that wait in settle.
 func (s *watches) announce() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -46,7 +46,7 @@ func (s *watches) start(kind string, w *watch) {
 	delete(s.absent, kind)
 }
 
-// end notes that a kind is not served, and tells whether that is news.
+// end marks a kind as absent, and reports whether that changed anything.
 func (s *watches) end(kind string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,16 +56,14 @@ func (s *watches) end(kind string) bool {
 	return !known
 }
 
-// forget drops what is known of a kind that nobody wants and that was not there. It is looked for anew when somebody
-// does.
+// forget drops the mark of an absent kind that no policy needs. The kind is discovered again once a policy needs it.
 func (s *watches) forget(kind string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.absent, kind)
 }
 
-// undecided tells whether a kind of the providers was not looked for yet or is being listed, and the channel that is
-// closed at the next change of anything.
+// undecided reports whether a kind of the providers still awaits discovery or its first list. The channel closes at the next change.
 func (s *watches) undecided(providers []v1alpha1.GitOpsProvider) (bool, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,7 +76,7 @@ func (s *watches) undecided(providers []v1alpha1.GitOpsProvider) (bool, <-chan s
 	}), s.news
 }
 
-// availability of a tool: that of its kinds taken together. Flux may be installed without one of its controllers.
+// availability combines the availability of a tool's kinds. Flux may be installed without one of its controllers.
 func (s *watches) availability(provider v1alpha1.GitOpsProvider) gitops.Availability {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package servertime tells the time of the API server's clock. Change times are compared with times that the API
-// server wrote, so a node whose clock is wrong must not date them by its own.
+// Package servertime follows the API server's clock. KICK compares change times with times that the API server wrote, so it
+// must not date changes by a local clock that may be wrong.
 package servertime
 
 import (
@@ -15,8 +15,7 @@ import (
 // the answer takes its time, so a smaller difference means nothing.
 const tolerance = 2 * time.Second
 
-// trusted is for how long, by the local clock, an answer tells how that differs from the API server's. While anything is
-// done, and while a Lease is renewed, answers come more often than that.
+// trusted is how long a measured offset stays valid. Responses arrive more often than that while KICK works or renews a Lease.
 const trusted = 10 * time.Second
 
 // Clock is the local clock corrected by the Date headers of the API server's answers. It is safe for concurrent use.
@@ -35,13 +34,11 @@ func New(local clock.PassiveClock) *Clock { return &Clock{local: local} }
 // local clock when they agree.
 func (c *Clock) Now() time.Time { return c.local.Now().Add(time.Duration(c.offset.Load())) }
 
-// AskWith sets the request, through a transport that Wrap has returned, by which Confirm asks the API server. It is to be
-// set before the clock is used.
+// AskWith sets the request that Confirm sends. The request must use a transport from Wrap. Call AskWith before using the clock.
 func (c *Clock) AskWith(ask func(context.Context) error) { c.ask = ask }
 
-// Confirm makes sure that Now is right at this moment: when the local clock has moved on since the last answer, or was set
-// meanwhile, it asks the API server. Without it a clock that is set while nothing is asked of the API server stays wrong
-// until something is. An error means that the API server did not answer.
+// Confirm asks the API server for the time if the last response is old or the local clock has jumped. Without it, a jump in
+// an idle period would go unnoticed until the next request. An error means that the API server did not answer.
 func (c *Clock) Confirm(ctx context.Context) error {
 	if c.ask == nil || c.confirmed() {
 		return nil
@@ -52,7 +49,7 @@ func (c *Clock) Confirm(ctx context.Context) error {
 	return nil
 }
 
-// confirmed compares what the clocks of the wall show: the monotonic clock would not tell that one was set.
+// confirmed compares wall-clock times, because the monotonic clock hides jumps.
 func (c *Clock) confirmed() bool {
 	return c.local.Now().Round(0).Sub(time.Unix(0, c.observed.Load())).Abs() < trusted
 }
@@ -84,7 +81,7 @@ func (c *Clock) observe(date time.Time) {
 	offset := date.Sub(local.Truncate(time.Second))
 	switch known := time.Duration(c.offset.Load()); {
 	case (offset - known).Abs() <= time.Second:
-		offset = known // By so much do whole seconds differ from answer to answer, and time must not go to and fro.
+		offset = known // Rounding causes this much jitter, and time must not jump back and forth.
 	case offset.Abs() <= tolerance:
 		offset = 0
 	}

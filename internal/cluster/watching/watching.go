@@ -1,5 +1,4 @@
-// Package watching tells whether the watches that fill the caches are alive. A cache whose watch cannot be established
-// again goes on answering, from the past.
+// Package watching reports whether the watches that fill the caches are alive. A cache without a watch silently serves old data.
 package watching
 
 import (
@@ -20,11 +19,11 @@ import (
 const (
 	// patience is how long a watch may be missing: watches end all the time and are back within a second.
 	patience = 15 * time.Second
-	// abandoned is how long after the last try a watch counts as given up on purpose. Tries are at most a minute apart.
+	// abandoned is the time without a retry after which a watch counts as stopped on purpose. Retries are at most a minute apart.
 	abandoned = 5 * time.Minute
 )
 
-// ownKinds is where the API server serves the kinds without which KICK does nothing.
+// ownKinds is the API path of KICK's own kinds, without which it cannot work.
 var ownKinds = "/apis/" + v1alpha1.GroupVersion.Group + "/"
 
 // Watches follows every watch that passes through its transport. It is safe for concurrent use.
@@ -38,7 +37,7 @@ type Watches struct {
 // state of the watches of one path of the API.
 type state struct {
 	open         int
-	missing      time.Time // since when none is open
+	missing      time.Time // when the last watch closed
 	tried        time.Time
 	lastRejected string
 }
@@ -143,7 +142,7 @@ func (w *Watches) closed(path string) {
 	}
 }
 
-// giveUp notes that nobody is to miss the watches of a path until one is tried again.
+// giveUp excludes a path from Check until the next attempt to watch it.
 func (w *Watches) giveUp(path string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -158,7 +157,7 @@ type body struct {
 	ended func()
 }
 
-// Read implements io.Reader. A stream that fails is over, whoever closes it.
+// Read implements io.Reader. A read error ends the watch, even before Close.
 func (b *body) Read(buffer []byte) (int, error) {
 	n, err := b.ReadCloser.Read(buffer)
 	if err != nil {

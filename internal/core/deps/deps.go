@@ -1,5 +1,5 @@
-// Package deps extracts from a Pod template which Secrets and ConfigMaps its containers consume: deps(w), §2 of the
-// model. It looks at references alone and never at the objects referred to.
+// Package deps lists the Secrets and ConfigMaps that the containers of a Pod template consume. It reads the references,
+// never the objects they name.
 package deps
 
 import (
@@ -11,8 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Source names a Secret or ConfigMap within a namespace that the context gives. A Secret and a ConfigMap of the same
-// name are two sources.
+// Source names a Secret or ConfigMap in the namespace of the workload. A Secret and a ConfigMap of the same name are two sources.
 type Source struct {
 	Kind v1alpha1.SourceKind
 	Name string
@@ -35,7 +34,7 @@ const (
 	// Volume is written by the kubelet before the first container of the Pod starts, as soon as the source exists, and refreshed some time
 	// after a change.
 	Volume
-	// OptionalVolume is a volume that is written without the source, where that does not exist.
+	// OptionalVolume is a volume that the kubelet writes even if the source does not exist.
 	OptionalVolume
 )
 
@@ -51,11 +50,10 @@ type Reference struct {
 	Source
 	// Readers are the containers that consume the source, sorted and without repetition.
 	Readers []Reader
-	// Whole is true where every key of the source is consumed. Otherwise Keys lists those that are, sorted.
+	// Whole is true if every key of the source is consumed. Otherwise Keys lists the consumed keys, sorted.
 	Whole bool
 	Keys  []string
-	// Required is true where new Pods do not start without the source, and RequiredKeys lists the keys they do not start
-	// without, sorted.
+	// Required is true if new Pods need the source to start. RequiredKeys lists the keys they need, sorted.
 	Required     bool
 	RequiredKeys []string
 }
@@ -102,8 +100,8 @@ func (c collector) add(source Source, reader Reader, optional bool, keys ...stri
 
 // key records the use of a single key by the environment of a container.
 func (c collector) key(source Source, reader Reader, optional *bool, key string) {
-	reference := c.add(source, reader, yes(optional), key)
-	if !yes(optional) {
+	reference := c.add(source, reader, isTrue(optional), key)
+	if !isTrue(optional) {
 		reference.RequiredKeys = append(reference.RequiredKeys, key)
 	}
 }
@@ -112,10 +110,10 @@ func (c collector) environment(container *corev1.Container) {
 	reader := Reader{Container: container.Name, Channel: Environment}
 	for _, from := range container.EnvFrom {
 		if ref := from.SecretRef; ref != nil {
-			c.add(Source{v1alpha1.Secret, ref.Name}, reader, yes(ref.Optional))
+			c.add(Source{v1alpha1.Secret, ref.Name}, reader, isTrue(ref.Optional))
 		}
 		if ref := from.ConfigMapRef; ref != nil {
-			c.add(Source{v1alpha1.ConfigMap, ref.Name}, reader, yes(ref.Optional))
+			c.add(Source{v1alpha1.ConfigMap, ref.Name}, reader, isTrue(ref.Optional))
 		}
 	}
 	for _, variable := range container.Env {
@@ -173,5 +171,5 @@ func distinct(keys []string) []string {
 	return slices.Compact(keys)
 }
 
-// yes reads an optional flag of the API.
-func yes(flag *bool) bool { return flag != nil && *flag }
+// isTrue reads an optional flag of the API.
+func isTrue(flag *bool) bool { return flag != nil && *flag }

@@ -48,7 +48,7 @@ func mounts(volumes ...string) func(*corev1.Container) {
 }
 
 func TestExtractFindsEveryWayToConsumeASource(t *testing.T) {
-	always, yes := corev1.ContainerRestartPolicyAlways, true
+	always, isTrue := corev1.ContainerRestartPolicyAlways, true
 	cases := map[string]struct {
 		spec corev1.PodSpec
 		want []deps.Reference
@@ -99,7 +99,7 @@ func TestExtractFindsEveryWayToConsumeASource(t *testing.T) {
 				Containers: []corev1.Container{container("app", mounts("with", "without"))},
 				Volumes: []corev1.Volume{
 					{Name: "with", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db"}}},
-					{Name: "without", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db", Optional: &yes}}},
+					{Name: "without", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db", Optional: &isTrue}}},
 				},
 			},
 			want: []deps.Reference{ref(secret("db"), volume("app"), deps.Reader{Container: "app", Channel: deps.OptionalVolume})},

@@ -26,8 +26,8 @@ func environment(variables ...corev1.EnvVar) corev1.PodSpec {
 }
 
 func optionalKey(name string) corev1.EnvVar {
-	variable, yes := secretKey(name), true
-	variable.ValueFrom.SecretKeyRef.Optional = &yes
+	variable, isTrue := secretKey(name), true
+	variable.ValueFrom.SecretKeyRef.Optional = &isTrue
 	return variable
 }
 
@@ -44,8 +44,8 @@ func secretVolume(volume corev1.SecretVolumeSource, subPaths ...string) corev1.P
 	}
 }
 
-func TestExtractTellsWhichKeysAreConsumedAndRequired(t *testing.T) {
-	yes := true
+func TestExtractListsConsumedAndRequiredKeys(t *testing.T) {
+	isTrue := true
 	items := []corev1.KeyToPath{{Key: "cert", Path: "tls/cert.pem"}, {Key: "key", Path: "tls/key.pem"}, {Key: "ca", Path: "ca.pem"}}
 	envFrom := corev1.PodSpec{Containers: []corev1.Container{{Name: "app", EnvFrom: []corev1.EnvFromSource{
 		{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: named("db")}},
@@ -73,7 +73,7 @@ func TestExtractTellsWhichKeysAreConsumedAndRequired(t *testing.T) {
 		"a whole volume":          {secretVolume(corev1.SecretVolumeSource{}, ""), deps.Reference{Whole: true, Required: true}},
 		"a volume nobody mounts":  {secretVolume(corev1.SecretVolumeSource{}), deps.Reference{Whole: true}},
 		"items nobody mounts":     {secretVolume(corev1.SecretVolumeSource{Items: items}), deps.Reference{Keys: []string{"ca", "cert", "key"}}},
-		"an optional volume":      {secretVolume(corev1.SecretVolumeSource{Optional: &yes}, ""), deps.Reference{Whole: true}},
+		"an optional volume":      {secretVolume(corev1.SecretVolumeSource{Optional: &isTrue}, ""), deps.Reference{Whole: true}},
 		"one file by its subPath": {secretVolume(corev1.SecretVolumeSource{}, "ca"), deps.Reference{Keys: []string{"ca"}, Required: true}},
 		"one file, with a dot":    {secretVolume(corev1.SecretVolumeSource{}, "./ca"), deps.Reference{Keys: []string{"ca"}, Required: true}},
 		"the whole, with a dot":   {secretVolume(corev1.SecretVolumeSource{}, "."), deps.Reference{Whole: true, Required: true}},
@@ -84,7 +84,7 @@ func TestExtractTellsWhichKeysAreConsumedAndRequired(t *testing.T) {
 			secretVolume(corev1.SecretVolumeSource{}, "..data"), deps.Reference{Whole: true, Required: true},
 		},
 		"one item, by the link the kubelet makes": {
-			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &yes}, "./..data/tls/key.pem"), deps.Reference{Keys: []string{"key"}},
+			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "./..data/tls/key.pem"), deps.Reference{Keys: []string{"key"}},
 		},
 		"one file and the whole": {
 			secretVolume(corev1.SecretVolumeSource{}, "ca", ""), deps.Reference{Whole: true, Required: true},
@@ -94,16 +94,16 @@ func TestExtractTellsWhichKeysAreConsumedAndRequired(t *testing.T) {
 			deps.Reference{Keys: []string{"ca", "cert", "key"}, Required: true, RequiredKeys: []string{"ca", "cert", "key"}},
 		},
 		"the items of an optional volume": {
-			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &yes}, ""), deps.Reference{Keys: []string{"ca", "cert", "key"}},
+			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, ""), deps.Reference{Keys: []string{"ca", "cert", "key"}},
 		},
 		"one item by its path": {
-			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &yes}, "tls/key.pem"), deps.Reference{Keys: []string{"key"}},
+			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "tls/key.pem"), deps.Reference{Keys: []string{"key"}},
 		},
 		"a directory of items": {
-			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &yes}, "tls/"), deps.Reference{Keys: []string{"cert", "key"}},
+			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "tls/"), deps.Reference{Keys: []string{"cert", "key"}},
 		},
 		"a subPath that shows none of the items": {
-			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &yes}, "other"), deps.Reference{Keys: []string{"ca", "cert", "key"}},
+			secretVolume(corev1.SecretVolumeSource{Items: items, Optional: &isTrue}, "other"), deps.Reference{Keys: []string{"ca", "cert", "key"}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

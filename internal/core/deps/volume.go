@@ -21,26 +21,26 @@ type part struct {
 func partsOf(volume *corev1.Volume) []part {
 	var parts []part
 	if from := volume.Secret; from != nil {
-		parts = append(parts, part{Source{v1alpha1.Secret, from.SecretName}, from.Items, yes(from.Optional)})
+		parts = append(parts, part{Source{v1alpha1.Secret, from.SecretName}, from.Items, isTrue(from.Optional)})
 	}
 	if from := volume.ConfigMap; from != nil {
-		parts = append(parts, part{Source{v1alpha1.ConfigMap, from.Name}, from.Items, yes(from.Optional)})
+		parts = append(parts, part{Source{v1alpha1.ConfigMap, from.Name}, from.Items, isTrue(from.Optional)})
 	}
 	if volume.Projected == nil {
 		return parts
 	}
 	for _, projection := range volume.Projected.Sources {
 		if from := projection.Secret; from != nil {
-			parts = append(parts, part{Source{v1alpha1.Secret, from.Name}, from.Items, yes(from.Optional)})
+			parts = append(parts, part{Source{v1alpha1.Secret, from.Name}, from.Items, isTrue(from.Optional)})
 		}
 		if from := projection.ConfigMap; from != nil {
-			parts = append(parts, part{Source{v1alpha1.ConfigMap, from.Name}, from.Items, yes(from.Optional)})
+			parts = append(parts, part{Source{v1alpha1.ConfigMap, from.Name}, from.Items, isTrue(from.Optional)})
 		}
 	}
 	return parts
 }
 
-// keysAt lists the keys that a mount with this subPath shows, nothing for all of them.
+// keysAt lists the keys that a mount with this subPath shows. Nil means all keys.
 func (p part) keysAt(subPath string) []string {
 	if len(p.items) == 0 {
 		if subPath == "" {
@@ -65,9 +65,9 @@ func (p part) keysAt(subPath string) []string {
 // clean writes a path in a volume in its shortest form, empty for all of the volume. The API server admits "./app.conf" and "app.conf/".
 func clean(shown string) string { return strings.Trim(path.Clean("/"+shown), "/") }
 
-// published is what a subPath shows that begins with a directory of the kubelet's own. It writes the files of a volume into one whose name
-// begins with two dots, which no key does, and the link ..data leads to it.
-func published(subPath string) string {
+// withoutDataDir strips the kubelet's own directory from a subPath. The kubelet writes the files of a volume into a directory
+// whose name begins with two dots, and links ..data to it. No key can begin with two dots.
+func withoutDataDir(subPath string) string {
 	if !strings.HasPrefix(subPath, "..") {
 		return subPath
 	}
@@ -75,7 +75,7 @@ func published(subPath string) string {
 	return file
 }
 
-// within tells whether a path is the directory or lies in it; everything lies in the empty path.
+// within reports whether a path is the directory or lies in it; everything lies in the empty path.
 func within(path, directory string) bool {
 	return directory == "" || path == directory || strings.HasPrefix(path, directory+"/")
 }
@@ -93,7 +93,7 @@ func mountsByVolume(spec *corev1.PodSpec) map[string][]mount {
 	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
 		for i := range containers {
 			for _, m := range containers[i].VolumeMounts {
-				mounts[m.Name] = append(mounts[m.Name], mount{container: containers[i].Name, subPath: published(clean(m.SubPath))})
+				mounts[m.Name] = append(mounts[m.Name], mount{container: containers[i].Name, subPath: withoutDataDir(clean(m.SubPath))})
 			}
 		}
 	}

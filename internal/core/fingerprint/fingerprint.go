@@ -1,5 +1,5 @@
-// Package fingerprint reduces the content of a source to a keyed digest: φ(s), §3 of the model. The digest is
-// keyed because a plain hash of a short value can be guessed; it still belongs in the ledger alone.
+// Package fingerprint reduces the content of a source to a digest. The digest is keyed because a short value can be guessed
+// from its plain hash. Even so, only the ledger may store it.
 package fingerprint
 
 import (
@@ -15,8 +15,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Encoding is the version of the byte encoding under the digest. It must be raised whenever the encoding changes:
-// records of another version are taken anew, so that an upgrade restarts nothing.
+// Encoding is the version of the bytes that are digested. Raise it whenever the encoding changes: KICK then rebases older
+// records, so that an upgrade restarts nothing.
 const Encoding int32 = 2
 
 // KeySize is the length of a Key's secret in bytes.
@@ -31,15 +31,14 @@ type Key struct {
 // keyIDSize is the length of a key's name in bytes.
 const keyIDSize = 8
 
-// NewKey names a secret of KeySize bytes. The name is drawn from the secret, so that two keys never share one, however
-// they came to be.
+// NewKey makes a key from a secret of KeySize bytes. The ID is derived from the secret, so different keys never share an ID.
 func NewKey(secret []byte) Key {
 	mac := hmac.New(sha256.New, secret)
 	mac.Write([]byte("key id"))
 	return Key{ID: hex.EncodeToString(mac.Sum(nil)[:keyIDSize]), Secret: secret}
 }
 
-// Content is what counts of a source. Labels, annotations and other metadata are not content.
+// Content is the part of a source whose changes count. Labels, annotations and other metadata are not content.
 type Content struct {
 	Kind      v1alpha1.SourceKind
 	Type      string
@@ -72,7 +71,7 @@ func (k Key) Digest(content Content) []byte {
 	return mac.Sum(nil)
 }
 
-// MaxKeys is the number of keys up to which a source has digests of its keys.
+// MaxKeys is the largest number of keys that get a digest each.
 const MaxKeys = 256
 
 // keyDigestSize is the length of the digest of a key's value: enough to tell values apart, and little to store.
@@ -94,7 +93,7 @@ func (k Key) KeyDigests(content Content) map[string][]byte {
 			writeField(mac, []byte{part.tag})
 			writeField(mac, []byte(key))
 			writeField(mac, value)
-			digests[key] = bytes.Clone(mac.Sum(sum[:0])[:keyDigestSize]) // The rest would be kept as long as the digest.
+			digests[key] = bytes.Clone(mac.Sum(sum[:0])[:keyDigestSize]) // A subslice would keep the whole sum in memory.
 		}
 	}
 	return digests

@@ -57,7 +57,7 @@ func TestAnotherKeyGivesAnotherDigest(t *testing.T) {
 	}
 }
 
-// Equal digests mean equal content, and equal content means equal digests: §3 of the model.
+// Equal digests mean equal content, and equal content means equal digests.
 func TestDigestsAreEqualExactlyWhenContentIs(t *testing.T) {
 	values := rapid.MapOfN(rapid.StringMatching(`[ab]{0,2}`), rapid.SliceOfN(rapid.SampledFrom([]byte("ab")), 0, 2), 0, 3)
 	rapid.Check(t, func(t *rapid.T) {

@@ -1,5 +1,5 @@
-// Package gate decides whether a restart may run now: G(w, t), §7 of the model. It is an ordered chain of pure checks
-// over gathered facts; all have to allow, and the first that blocks is the reason that is shown.
+// Package gate decides whether a restart may run now. The gate is an ordered chain of pure checks over gathered facts. Every
+// check has to allow the restart, and the first check that blocks gives the reason.
 package gate
 
 import (
@@ -16,18 +16,18 @@ import (
 type Input struct {
 	Scope policy.Scope
 	Now   time.Time
-	// Latest is the time of the latest change that the restart is about, zero if it is decided already.
+	// Latest is the time of the latest change behind the restart. It is zero if the restart is already decided.
 	Latest time.Time
 	// Since is when the restart was first asked for.
 	Since time.Time
-	// Manual is true where a person asked for the restart, Override where windows and GitOps are not to hold it back.
+	// Manual is true if a person asked for the restart. Override lets the restart bypass windows and GitOps.
 	Manual, Override bool
 	// Last is the restart before this one.
 	Last Restart
-	// Writers says who writes the sources that the restart is about.
+	// Writers names the field managers that write the changed sources.
 	Writers string
 
-	// Stale is true once Pods are known to be stale. Some checks concern only restarts that would be made otherwise.
+	// Stale is true once Pods are known to be stale. Some checks apply only then.
 	Stale bool
 	// Missing names the required sources and keys that do not exist.
 	Missing []string
@@ -47,8 +47,8 @@ type Block struct {
 	// RecheckAt is when to ask again if nothing happens before; zero for no need.
 	RecheckAt time.Time
 
-	// passing marks what goes away by itself within moments.
-	passing bool
+	// transient marks a block that soon ends by itself.
+	transient bool
 }
 
 // Name of a link of the chain.
@@ -90,7 +90,7 @@ var chain = []struct {
 // Link is the answer of one link of the chain.
 type Link struct {
 	Name Name
-	// Block says why it holds the restart back, nil where it allows it.
+	// Block says why the link holds the restart back. It is nil if the link allows the restart.
 	Block *Block
 }
 
@@ -103,8 +103,8 @@ func Links(input Input) []Link {
 	return links
 }
 
-// Evaluate asks the whole chain. It returns nil when the restart may run, and otherwise the first block, whose message
-// names the others that will not pass by themselves.
+// Evaluate returns nil if the restart may run, and otherwise the first block. Its message also names the later blocks that
+// will not end by themselves.
 func Evaluate(input Input) *Block {
 	var first *Block
 	var others []string
@@ -113,7 +113,7 @@ func Evaluate(input Input) *Block {
 		case block == nil:
 		case first == nil:
 			first = block
-		case !block.passing:
+		case !block.transient:
 			others = append(others, block.Reason)
 		}
 	}
@@ -162,15 +162,15 @@ func missingSource(input Input) *Block {
 	}
 }
 
-// concurrency holds a workload while as many others as are permitted are restarting.
+// concurrency holds a workload while a limit on concurrent restarts is reached.
 func concurrency(input Input) *Block {
 	if !input.Stale || input.Full == "" {
 		return nil
 	}
 	return &Block{
-		Phase:   v1alpha1.PhaseWaitingForGate,
-		Reason:  v1alpha1.ReasonConcurrencyLimit,
-		Message: input.Full,
-		passing: true,
+		Phase:     v1alpha1.PhaseWaitingForGate,
+		Reason:    v1alpha1.ReasonConcurrencyLimit,
+		Message:   input.Full,
+		transient: true,
 	}
 }

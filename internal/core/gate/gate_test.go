@@ -119,8 +119,8 @@ func TestEvaluate(t *testing.T) {
 	}
 }
 
-// Each of two policies that select a workload may open every day, and yet not, or only later, together with the other one.
-func TestWhatIsSaidOfSchedulesThatHaveToBeOpenTogether(t *testing.T) {
+// Two policies may each open every day and still be open together only later, or never.
+func TestMessagesForSchedulesThatHaveToBeOpenTogether(t *testing.T) {
 	nights := policyOf("nights", false, allow("0 2 * * *", ""))
 	for name, tc := range map[string]struct {
 		policies []policy.Policy

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/wait"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
@@ -11,28 +13,24 @@ import (
 type Restart struct {
 	// At is when it was stamped, zero for none.
 	At time.Time
-	// Streak counts the restarts in a row, up to this one, whose sources did not wait out the interval.
+	// Streak counts the consecutive restarts, including this one, whose sources changed before the interval had passed.
 	Streak int32
 }
 
-// longestInterval is where the minimum interval stops growing, and how long the sources have to rest for it to fall back
-// to its first value.
+// longestInterval caps the growth of the minimum interval. The interval resets once the sources have not changed for this long.
 const longestInterval = time.Hour
 
 // interval is the time that has to pass after the restart.
 func (r Restart) interval(shortest time.Duration) time.Duration {
-	interval := shortest
-	for range r.Streak {
-		if interval >= longestInterval {
-			break
-		}
-		interval = min(2*interval, longestInterval)
+	backoff := wait.Backoff{Duration: shortest, Factor: 2, Steps: int(r.Streak), Cap: max(shortest, longestInterval)}
+	for backoff.Steps > 0 {
+		backoff.Step()
 	}
-	return interval
+	return backoff.Duration
 }
 
-// NextStreak is that of the next restart, whose first change came at the given time: sources that change before the
-// interval has passed are flapping, and the more they do, the longer it gets.
+// NextStreak returns the streak of the next restart, whose first change came at changedAt. Each change that comes before the
+// interval has passed makes the next interval longer.
 func (r Restart) NextStreak(shortest time.Duration, changedAt time.Time) int32 {
 	switch {
 	case r.At.IsZero() || !changedAt.Before(r.At.Add(longestInterval)):
@@ -44,7 +42,7 @@ func (r Restart) NextStreak(shortest time.Duration, changedAt time.Time) int32 {
 	}
 }
 
-// FollowedAt is a restart that came after this one, and not because a source changed too soon.
+// FollowedAt returns a later restart that does not lengthen the streak.
 func (r Restart) FollowedAt(at time.Time) Restart {
 	if !r.At.IsZero() && !at.Before(r.At.Add(longestInterval)) {
 		return Restart{At: at}
@@ -68,7 +66,7 @@ func minInterval(input Input) *Block {
 		Phase:     v1alpha1.PhaseWaitingForGate,
 		Reason:    v1alpha1.ReasonMinInterval,
 		RecheckAt: until,
-		passing:   true,
+		transient: true,
 		Message: fmt.Sprintf("restarted at %s; the next restart may follow %s later",
 			input.Last.At.UTC().Format(time.RFC3339), interval),
 	}

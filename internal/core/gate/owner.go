@@ -8,15 +8,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// ownerRecheck is how often a restart that waits for an owner is decided anew although no event of the owner came. It only
-// matters where one was lost.
+// ownerRecheck is how often a restart that waits for an owner is checked again, in case a watch event was lost.
 const ownerRecheck = 10 * time.Minute
 
-// unreadableRecheck is the same where the owner cannot be read, of which no event tells the end: a right may be missing.
+// unreadableRecheck applies while the owner cannot be read. No event announces that a missing permission was granted.
 const unreadableRecheck = time.Minute
 
-// owner holds until every policy that asks a GitOps tool knows the one object that deploys the workload, and until that
-// object is reconciled at all.
+// owner blocks until the GitOps tool of each policy has exactly one owner for the workload, and still reconciles that owner.
 func owner(input Input) *Block {
 	return input.ask(func(p policy.Policy, facts *gitops.Facts) *gitops.Hold {
 		known, hold := facts.Owner(p.Provider)
@@ -32,13 +30,13 @@ func syncWindows(input Input) *Block {
 	return input.ask(func(p policy.Policy, facts *gitops.Facts) *gitops.Hold {
 		known, hold := facts.Owner(p.Provider)
 		if hold != nil {
-			return nil // The link before says so.
+			return nil // The owner link reports this hold.
 		}
 		return known.Windows(input.Now, input.Manual)
 	})
 }
 
-// inSync holds while the owner works, or differs from its source.
+// inSync blocks while the owner is syncing or differs from its source.
 func inSync(input Input) *Block {
 	return input.ask(func(p policy.Policy, facts *gitops.Facts) *gitops.Hold {
 		known, hold := facts.Owner(p.Provider)
@@ -58,7 +56,7 @@ func (i Input) ask(question func(policy.Policy, *gitops.Facts) *gitops.Hold) *Bl
 		if p.Provider == v1alpha1.ProviderNone {
 			continue
 		}
-		owners := i.Owners // The pointer is to take that to the heap, and not the whole input of every check.
+		owners := i.Owners // Only this copy escapes to the heap, not the input of every check.
 		if hold := question(p, &owners); hold != nil {
 			return i.blockOf(hold)
 		}
@@ -69,7 +67,7 @@ func (i Input) ask(question func(policy.Policy, *gitops.Facts) *gitops.Hold) *Bl
 func (i Input) blockOf(hold *gitops.Hold) *Block {
 	block := &Block{
 		Phase: ownerPhase(hold.Reason), Reason: hold.Reason, Message: hold.Message, RecheckAt: hold.RecheckAt,
-		passing: hold.Reason == v1alpha1.ReasonSyncInProgress,
+		transient: hold.Reason == v1alpha1.ReasonSyncInProgress,
 	}
 	if !hold.OpensAt.IsZero() {
 		block.OpensAt = hold.OpensAt.Format(time.RFC3339)
@@ -84,7 +82,7 @@ func (i Input) blockOf(hold *gitops.Hold) *Block {
 	return block
 }
 
-// ownerPhase is the phase in which a reason to wait for an owner is shown.
+// ownerPhase maps the reason of a hold to the phase of the request.
 func ownerPhase(reason string) v1alpha1.Phase {
 	switch reason {
 	case v1alpha1.ReasonOutsideSchedule, v1alpha1.ReasonConfigurationError:
@@ -96,7 +94,7 @@ func ownerPhase(reason string) v1alpha1.Phase {
 	}
 }
 
-// OwnerOf is the owner that a request shows, nil where no policy asks for one or it cannot be told.
+// OwnerOf returns the owner for the status of a request. It is nil if no policy names a provider or the owner is unknown.
 func OwnerOf(scope policy.Scope, facts *gitops.Facts) *v1alpha1.Owner {
 	for _, p := range scope.Policies {
 		if p.Provider == v1alpha1.ProviderNone {

@@ -148,7 +148,7 @@ func TestOwnerOf(t *testing.T) {
 	}
 }
 
-// Events tell when an owner has changed, but none tells that one may be read again.
+// A change of an owner causes an event. A granted permission does not.
 func TestAnOwnerThatCannotBeReadIsAskedAgainSoon(t *testing.T) {
 	unreadable := ownedFacts()
 	unreadable.ArgoCD.Availability = gitops.Availability{Message: "forbidden"}

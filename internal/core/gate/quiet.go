@@ -4,19 +4,17 @@ import (
 	"fmt"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// quiet waits until no change has come for a while, so that changes that belong together lead to one restart. A source
-// that never rests does not put the restart off for ever, and a person who asks for one does not wait.
+// quiet waits for a pause in the changes, so that related changes cause one restart. MaxQuiet bounds the wait. A manual
+// restart does not wait.
 func quiet(input Input) *Block {
 	period, most := input.Scope.Quiet()
 	if period == 0 || input.Latest.IsZero() || input.Manual {
 		return nil
 	}
-	until := input.Latest.Add(period)
-	if end := input.Since.Add(most); until.After(end) {
-		until = end
-	}
+	until := instant.Earliest(input.Latest.Add(period), input.Since.Add(most))
 	if !input.Now.Before(until) {
 		return nil
 	}
@@ -25,6 +23,6 @@ func quiet(input Input) *Block {
 		Reason:    v1alpha1.ReasonQuietPeriod,
 		Message:   fmt.Sprintf("collecting changes until none has come for %s, for at most %s", period, most),
 		RecheckAt: until,
-		passing:   true,
+		transient: true,
 	}
 }

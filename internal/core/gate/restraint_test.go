@@ -51,7 +51,7 @@ func TestRestraint(t *testing.T) {
 			policy: spaced(), input: gate.Input{Latest: changed, Last: ago(10)},
 			reason: v1alpha1.ReasonMinInterval, until: 20 * time.Second, says: "30s later",
 		},
-		"the interval doubles while sources flap (C049)": {
+		"the interval doubles while sources flap": {
 			policy: spaced(), input: gate.Input{Latest: changed, Last: flapping(10, 2), Writers: "cronjob (Secret db)"},
 			reason: v1alpha1.ReasonMinInterval, until: 110 * time.Second, says: "written by cronjob (Secret db)",
 		},

@@ -38,7 +38,7 @@ func outsideSchedule(input Input) *Block {
 	switch {
 	case opening.Never:
 		block.Reason = v1alpha1.ReasonNeverOpens
-		block.Message = unopened(input) + " within the next 366 days"
+		block.Message = whyNeverOpen(input) + " within the next 366 days"
 	case opening.Found:
 		block.OpensAt = opening.At.Format(time.RFC3339)
 		block.RecheckAt = opening.At
@@ -47,14 +47,14 @@ func outsideSchedule(input Input) *Block {
 			which = "; all schedules that hold for the workload are open"
 		}
 		block.Message = fmt.Sprintf("outside the schedule of policy %s%s at %s", names, which, block.OpensAt)
-	default:
+	default: // The search ran out of effort.
 		block.RecheckAt = opening.At
-		block.Message = fmt.Sprintf("outside the schedule of policy %s, whose windows close as often as they open", names)
+		block.Message = fmt.Sprintf("outside the schedule of policy %s: KICK has found no opening yet and keeps searching", names)
 	}
 	return block
 }
 
-// opensBefore tells whether a schedule that is closed opens by itself before the instant at which all are open.
+// opensBefore reports whether one of the closed schedules opens before all schedules are open together.
 func opensBefore(input Input, all time.Time) bool {
 	for _, policy := range input.Scope.Policies {
 		if !policy.Schedule.Open(input.Now) && policy.Schedule.NextOpening(input.Now).At.Before(all) {
@@ -64,8 +64,8 @@ func opensBefore(input Input, all time.Time) bool {
 	return false
 }
 
-// unopened names the schedule that does not open, or those that do, and never together.
-func unopened(input Input) string {
+// whyNeverOpen names the schedule that never opens, or the schedules that are never open together.
+func whyNeverOpen(input Input) string {
 	for _, policy := range input.Scope.Policies {
 		if policy.Schedule.NextOpening(input.Now).Never {
 			return fmt.Sprintf("the schedule of policy %s does not open", policy.Name)

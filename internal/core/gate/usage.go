@@ -27,13 +27,13 @@ func (u *Usage) Add(namespace string, scope policy.Scope) {
 	}
 }
 
-// Total is the number of all.
+// Total counts all restarting workloads.
 func (u *Usage) Total() int { return u.total }
 
-// Of a namespace, how many are restarting.
+// Of counts the restarting workloads of a namespace.
 func (u *Usage) Of(namespace string) int { return u.namespaces[namespace] }
 
-// OfPolicy is how many are restarting under a policy.
+// OfPolicy counts the restarting workloads of a policy.
 func (u *Usage) OfPolicy(namespace, name string) int { return u.policies[policyName{namespace, name}] }
 
 // Reached names a policy of the scope that permits no further restart, empty for none.
@@ -46,8 +46,7 @@ func (u *Usage) Reached(namespace string, scope policy.Scope) string {
 	return ""
 }
 
-// Full says which limit keeps one more workload from restarting: that of a policy or, where none is reached, that of the
-// cluster.
+// Full describes the limit that blocks the next restart: the limit of a policy if one is reached, otherwise the cluster's.
 func (u *Usage) Full(namespace string, scope policy.Scope, cluster int) string {
 	if name := u.Reached(namespace, scope); name != "" {
 		return fmt.Sprintf("as many workloads are restarting as maxConcurrent of policy %s permits", name)

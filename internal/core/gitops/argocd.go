@@ -41,19 +41,19 @@ type ArgoCD struct {
 
 // Plane is one Argo CD control plane.
 type Plane struct {
-	// InstallationID that its objects have to carry, empty where none is configured.
+	// InstallationID that its objects have to carry, empty if none is configured.
 	InstallationID string
-	// LabelTracking is true where a label alone marks its objects. Then it looks at no annotation.
+	// LabelTracking is true if Argo CD tracks objects by label alone and ignores the annotations.
 	LabelTracking bool
 	// Globals are the projects from which others inherit.
 	Globals []GlobalProject
-	// Projects by name, as far as the Applications can use them.
+	// Projects holds the projects that apply to the Applications, by name.
 	Projects map[string]Project
 }
 
 // GlobalProject is one entry of the setting globalProjects.
 type GlobalProject struct {
-	// Selector selects, by their labels, the projects that inherit; nil for one that cannot be read.
+	// Selector selects the projects that inherit. It is nil if it does not parse.
 	Selector labels.Selector
 	// Project they inherit from.
 	Project string
@@ -82,12 +82,12 @@ type Application struct {
 	// Project it belongs to; empty stands for "default".
 	Project     string
 	Destination Destination
-	// AutoSync is true where Argo CD syncs by itself; Prune and SelfHeal are what it does then.
+	// AutoSync is true if Argo CD syncs by itself; Prune and SelfHeal are what it does then.
 	AutoSync, Prune, SelfHeal bool
 
 	// ControllerNamespace is where the control plane that reconciles it runs; empty before the first comparison.
 	ControllerNamespace string
-	// Operation is the one that is requested or runs, nil for none.
+	// Operation is the requested or running operation, nil for none.
 	Operation *Operation
 	Sync      Sync
 	// ConditionTypes are the types of its conditions, all of which are warnings or errors.
@@ -95,7 +95,7 @@ type Application struct {
 
 	// Workloads it lists as its own.
 	Workloads []ListedWorkload
-	// Differing is how many of its objects are not in sync, without those that only have to be pruned, which are Surplus.
+	// Surplus counts the objects that only need pruning. Differing counts the other objects that are out of sync.
 	Differing, Surplus int
 }
 
@@ -109,29 +109,25 @@ type Operation struct{ Message string }
 type Sync struct {
 	// Status is Synced, OutOfSync or Unknown, and empty before the first comparison.
 	Status string
-	// Outdated is true where the spec is another than the one that was compared.
+	// Outdated is true if the spec has changed since the comparison.
 	Outdated bool
-	// Stale is true where Argo CD has a newer status and could not store it.
+	// Stale is true if Argo CD has a newer status and could not store it.
 	Stale bool
-	// Attempt is the phase in which the last operation ended, if that synced what was compared: Succeeded, Failed or Error.
+	// Attempt is the final phase of the last operation (Succeeded, Failed or Error). It is empty if that operation synced
+	// something other than the compared revision.
 	Attempt string
 }
 
-// ListedWorkload is an entry of the inventory of an Application. Hooks, ignored objects and those whose tracking
-// annotation is another's have no sync status and are not listed.
+// ListedWorkload is an entry in the inventory of an Application. Hooks, ignored objects and objects with a copied tracking
+// annotation have no sync status and are left out.
 type ListedWorkload struct {
 	ID
 	// Status of this object alone.
 	Status string
 }
 
-// ProjectName is the project it belongs to.
-func (a *Application) ProjectName() string {
-	if a.Project == "" {
-		return defaultProject
-	}
-	return a.Project
-}
+// ProjectName returns the project of the Application.
+func (a *Application) ProjectName() string { return cmp.Or(a.Project, defaultProject) }
 
 func (a *Application) String() string { return "Application " + a.Namespace + "/" + a.Name }
 
@@ -144,15 +140,15 @@ func (a *Application) listed(id ID) *ListedWorkload {
 	return &a.Workloads[at]
 }
 
-// local tells whether it deploys to the cluster it lives in. To Argo CD a URL is the same with slashes at its end and without.
+// local reports whether the Application deploys to its own cluster. Like Argo CD, it ignores trailing slashes in URLs.
 func (a *Application) local(registered []string) bool {
 	server, name := strings.TrimRight(a.Destination.Server, "/"), a.Destination.Name
 	return server == localServer || name == localName || name != "" && slices.Contains(registered, name) ||
 		server != "" && slices.ContainsFunc(registered, func(url string) bool { return strings.TrimRight(url, "/") == server })
 }
 
-// disown says why an Application that may claim the workload does not own it, empty if it does.
-func (c *ArgoCD) disown(a *Application, w Workload) string {
+// whyNotOwner says why the Application does not own the workload. It is empty for an owner.
+func (c *ArgoCD) whyNotOwner(a *Application, w Workload) string {
 	switch {
 	case a.listed(w.ID()) == nil:
 		return a.String() + " does not list the workload among its resources"
@@ -176,8 +172,8 @@ func (d Destination) elsewhere() string {
 	return fmt.Sprintf("another cluster, %s; if that is this one, add it to --argocd-local-destinations", cluster)
 }
 
-// sameInstallation compares installation ids strictly, also where either has none. A workload that Argo CD has only
-// labelled carries no id to compare.
+// sameInstallation compares installation ids strictly, even if one side has none. A workload that Argo CD has only labelled
+// carries no id to compare.
 func (c *ArgoCD) sameInstallation(a *Application, w Workload) bool {
 	plane := c.Planes[a.ControllerNamespace]
 	_, tracked := w.Annotations[TrackingAnnotation]
@@ -185,14 +181,14 @@ func (c *ArgoCD) sameInstallation(a *Application, w Workload) bool {
 	return plane.LabelTracking || !tracked && !marked || id == plane.InstallationID
 }
 
-// copied tells whether a workload is listed only because another object's tracking annotation was copied to it. Argo CD
+// copied reports whether a workload is listed only because another object's tracking annotation was copied to it. Argo CD
 // gives such an object no status, unless it cannot load the manifests: then everything it lists is Unknown.
 func (c *ArgoCD) copied(a *Application, w Workload) bool {
 	id, tracked := ParseTrackingID(w.Annotations[TrackingAnnotation])
 	return tracked && !id.of(w) && a.listed(w.ID()).Status == statusUnknown && !c.Planes[a.ControllerNamespace].LabelTracking
 }
 
-// permits tells whether Applications of a namespace may use the project (argoproj/argo-cd,
+// permits reports whether Applications of a namespace may use the project (argoproj/argo-cd,
 // docs/operator-manual/app-any-namespace.md).
 func (p *Project) permits(namespace, plane string) bool {
 	return namespace == plane || slices.ContainsFunc(p.SourceNamespaces, func(pattern string) bool {
@@ -203,11 +199,11 @@ func (p *Project) permits(namespace, plane string) bool {
 	})
 }
 
-// expressionTimeout bounds the match of a regular expression, which can take for ever: these look back and ahead.
+// expressionTimeout bounds a match, because regexp2 backtracks and may otherwise run for ever.
 const expressionTimeout = time.Second
 
-// matchesExpression tells whether a regular expression of Argo CD matches. Those of Go lack (?!…), by which Argo CD documents how to
-// leave out a namespace.
+// matchesExpression matches a regular expression as Argo CD does. Go's regexp lacks (?!…), which Argo CD recommends for
+// excluding a namespace.
 func matchesExpression(pattern, text string) bool {
 	expression, err := regexp2.Compile(pattern, regexp2.None)
 	if err != nil {
@@ -218,8 +214,7 @@ func matchesExpression(pattern, text string) bool {
 	return err == nil && matched
 }
 
-// matches tells whether a glob of Argo CD matches: without separators, so that * also stands for / and the dot. One that
-// does not compile matches nothing.
+// matches matches a glob as Argo CD does: * also covers slashes and dots, and an invalid glob matches nothing.
 func matches(pattern, text string) bool {
 	compiled, err := glob.Compile(pattern)
 	return err == nil && compiled.Match(text)
@@ -253,7 +248,7 @@ func ParseTrackingID(value string) (TrackingID, bool) {
 	return id, true
 }
 
-// of tells whether the id is the workload's own, and not one that was copied to it.
+// of reports whether the id names the workload itself. A copied annotation names another object.
 func (t TrackingID) of(w Workload) bool {
 	return t.Group == WorkloadsGroup && t.Kind == string(w.Kind) && t.ObjectNamespace == w.Namespace && t.ObjectName == w.Name
 }

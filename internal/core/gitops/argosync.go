@@ -20,10 +20,9 @@ func (a *Application) active() *Hold {
 	}
 }
 
-// synced holds until the Application is in sync with its present spec and no operation runs. The status of the comparison
-// alone does not say that: Argo CD sets the operation before it stores that it found a difference. Health is no condition,
-// since an unhealthy workload is often one that needs its restart; nor is the outcome of the last operation, since Argo CD
-// does not repeat one that failed.
+// synced holds until the Application is in sync with its current spec and no operation runs. The sync status alone is not enough, because
+// Argo CD starts an operation before it stores the difference it found. Health is ignored: an unhealthy workload often needs its restart.
+// The result of the last operation is ignored too, because Argo CD does not repeat a failed one.
 func (a *Application) synced(w Workload) *Hold {
 	switch {
 	case a.Operation != nil:
@@ -52,13 +51,13 @@ const (
 	statusUnknown = "Unknown"
 )
 
-// onlySurplus tells whether an Application is out of sync for nothing but objects that Argo CD will not prune: because it
-// is not to, or because a sync has left them. Everything of Git is applied then.
+// onlySurplus reports whether everything in Git is applied, and the Application is out of sync only for objects that Argo CD
+// will not prune. Either pruning is off, or a sync has already left them in place.
 func (a *Application) onlySurplus() bool {
 	return a.Surplus > 0 && a.Differing == 0 && (!a.AutoSync || !a.Prune || a.Sync.Attempt != "")
 }
 
-// progress repeats those messages of Argo CD that name what an operation waits for. Others may quote manifests.
+// progress quotes Argo CD's message if it says what the operation waits for. Other messages may quote manifests.
 func (o *Operation) progress(w Workload) string {
 	this := fmt.Sprintf("waiting for healthy state of %s/%s/%s", WorkloadsGroup, w.Kind, w.Name)
 	switch {
@@ -71,7 +70,7 @@ func (o *Operation) progress(w Workload) string {
 	}
 }
 
-// conditions names those of the Application.
+// conditions lists the condition types of the Application.
 func (a *Application) conditions() string {
 	if len(a.ConditionTypes) == 0 {
 		return ""

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/schedule"
 )
 
 // The kinds of sync windows. Any other value is neither and has no effect.
@@ -17,11 +18,8 @@ const (
 	windowDeny  = "deny"
 )
 
-// maxWindowSteps and windowHorizon bound the search for an opening.
-const (
-	maxWindowSteps = 2000
-	windowHorizon  = 366 * 24 * time.Hour
-)
+// maxWindowSteps bounds the search for an opening.
+const maxWindowSteps = 2000
 
 // SyncWindow is a sync window of an AppProject as it is stored.
 type SyncWindow struct {
@@ -29,9 +27,9 @@ type SyncWindow struct {
 	Schedule string
 	Duration string
 	TimeZone string
-	// Applications, Namespaces and Clusters are globs of what it applies to.
+	// Applications, Namespaces and Clusters are globs that select where the window applies.
 	Applications, Namespaces, Clusters []string
-	// AndOperator makes all of these lists have to match, where one is enough otherwise.
+	// AndOperator requires all these lists to match. Without it, one list is enough.
 	AndOperator bool
 	// ManualSync lets syncs that a person asked for pass.
 	ManualSync bool
@@ -44,7 +42,7 @@ func (c *ArgoCD) windows(a *Application, now time.Time, manual bool) (closed *Ho
 	project, known := plane.Projects[a.ProjectName()]
 	name := fmt.Sprintf("AppProject %s/%s", a.ControllerNamespace, a.ProjectName())
 	defer func() {
-		// The parsers of globs and schedules, which are those of Argo CD, panic on some that its CRD admits.
+		// Argo CD's parsers panic on some globs and schedules that its CRD admits.
 		if cause := recover(); cause != nil {
 			closed = hold(v1alpha1.ReasonConfigurationError, fmt.Sprintf(
 				"a glob or schedule of %s, or of one that it inherits from, cannot be read for %s: %v", name, a, cause))
@@ -61,13 +59,13 @@ func (c *ArgoCD) windows(a *Application, now time.Time, manual bool) (closed *Ho
 	return plane.evaluate(&project, a, windowQuery{now: now, manual: manual})
 }
 
-// windowQuery is when, and for whom, windows are asked.
+// windowQuery describes the restart for which the windows are evaluated.
 type windowQuery struct {
 	now    time.Time
 	manual bool
 }
 
-// evaluate asks the windows that match the Application: those of its project and of the projects that one inherits from.
+// evaluate checks the windows that match the Application, in its project and in inherited projects.
 func (p *Plane) evaluate(project *Project, a *Application, query windowQuery) *Hold {
 	var matching []window
 	for _, source := range append([]Project{*project}, p.inherited(project)...) {
@@ -99,8 +97,8 @@ func (p *Plane) evaluate(project *Project, a *Application, query windowQuery) *H
 	return closed
 }
 
-// inherited returns the global projects whose selectors match the labels of the project. As for Argo CD, the list ends at an
-// entry with a selector that cannot be read, and at one that matches and names no project (argoproj/argo-cd, util/argo/argo.go).
+// inherited returns the global projects whose selectors match the labels of the project. Like Argo CD, it stops at an
+// invalid selector, and at a matching entry whose project does not exist (argoproj/argo-cd, util/argo/argo.go).
 func (p *Plane) inherited(project *Project) []Project {
 	var globals []Project
 	for _, global := range p.Globals {
@@ -122,7 +120,7 @@ func (p *Plane) inherited(project *Project) []Project {
 	return globals
 }
 
-// matches tells whether a window applies to the Application: to its name, to the name or URL of its cluster as the spec
+// matches reports whether a window applies to the Application: to its name, to the name or URL of its cluster as the spec
 // has it, or to its destination namespace.
 func (w *SyncWindow) matches(a *Application) bool {
 	clusters := slices.DeleteFunc([]string{a.Destination.Name, a.Destination.Server}, func(text string) bool { return text == "" })
@@ -156,7 +154,7 @@ type window struct {
 // windowParser is the parser of Argo CD.
 var windowParser = cron.NewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow)
 
-// parse reads a window as Argo CD does. A time zone it does not know is UTC.
+// parse reads a window as Argo CD does. An unknown time zone means UTC.
 func (w *SyncWindow) parse() (window, error) {
 	starts, err := windowParser.Parse(w.Schedule)
 	if err != nil {
@@ -173,8 +171,8 @@ func (w *SyncWindow) parse() (window, error) {
 	return window{kind: w.Kind, starts: starts, duration: duration, zone: zone, manual: w.ManualSync}, nil
 }
 
-// wall is the instant on the clocks of the window's zone, read as if it were UTC: the offset of the present is applied to
-// starts in the past and in the future, too. That differs from a calendar where clocks change, and is what Argo CD does.
+// wall returns the local time of the window's zone, labelled as UTC. Like Argo CD, it applies the current offset to past and
+// future starts too, which differs from the calendar around a change of the clocks.
 func (w window) wall(at time.Time) time.Time { return at.UTC().Add(w.offset(at)) }
 
 func (w window) offset(at time.Time) time.Duration {
@@ -182,14 +180,14 @@ func (w window) offset(at time.Time) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// activeAt tells whether a start lies less than the duration before the instant. Both ends are excluded. A schedule that
-// never fires is always active, as it is for Argo CD: the start it does not find is in the year 1.
+// activeAt reports whether the window started less than its duration ago. Both ends are excluded. As in Argo CD, a schedule
+// that never fires is always active, because its next start is the zero time.
 func (w window) activeAt(at time.Time) bool {
 	wall := w.wall(at)
 	return w.starts.Next(wall.Add(-w.duration)).Before(wall)
 }
 
-// permitted tells whether windows permit a sync: an active deny window forbids it, an active allow window permits it, and
+// permitted reports whether windows permit a sync: an active deny window forbids it, an active allow window permits it, and
 // with neither it is permitted unless there is an allow window.
 func permitted(windows []window, at time.Time, manual bool) bool {
 	var denied, allowed, closed bool
@@ -215,8 +213,8 @@ func permitted(windows []window, at time.Time, manual bool) bool {
 	}
 }
 
-// opening searches for the next instant at which the windows permit a sync. It returns zero times where they never do,
-// and only a time to search again where the search was long.
+// opening finds the next instant at which the windows permit a sync. Both times are zero if there is none. If the search
+// runs out of steps, only recheckAt is set.
 func opening(windows []window, query windowQuery) (opensAt, recheckAt time.Time) {
 	if soon := query.now.Add(time.Second); permitted(windows, soon, query.manual) {
 		return soon, soon // A window that begins at this very instant is active after it.
@@ -224,7 +222,7 @@ func opening(windows []window, query windowQuery) (opensAt, recheckAt time.Time)
 	at := query.now
 	for range maxWindowSteps {
 		edge := nextEdge(windows, at)
-		if edge.IsZero() || edge.Sub(query.now) > windowHorizon {
+		if edge.IsZero() || edge.Sub(query.now) > schedule.Horizon {
 			return time.Time{}, time.Time{}
 		}
 		// A window is active after its start and no longer at its end.

@@ -3,7 +3,6 @@ package gitops
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
@@ -14,11 +13,11 @@ const (
 	HelmRelease   = "HelmRelease"
 )
 
-// Labels by which the controllers of Flux name the owner of an object: its name and, under the other key, its namespace.
+// Labels by which Flux names the owner of an object.
 const (
-	kustomizationName      = "kustomize.toolkit.fluxcd.io/name"
+	KustomizationLabel     = "kustomize.toolkit.fluxcd.io/name"
 	kustomizationNamespace = "kustomize.toolkit.fluxcd.io/namespace"
-	helmReleaseName        = "helm.toolkit.fluxcd.io/name"
+	HelmReleaseLabel       = "helm.toolkit.fluxcd.io/name"
 	helmReleaseNamespace   = "helm.toolkit.fluxcd.io/namespace"
 	resourceSetName        = "resourceset.fluxcd.controlplane.io/name"
 )
@@ -57,28 +56,27 @@ type FluxObject struct {
 	// Remote is true for an object that deploys to another cluster.
 	Remote bool
 
-	// Requested is true while a reconciliation that was asked for has not reached its health checks.
+	// Requested is true until a requested reconciliation reaches its health checks.
 	Requested bool
 	// CheckingHealth is true while a Kustomization has applied its present spec and waits for the health of what it applied.
 	CheckingHealth bool
-	// Generation of the spec, ObservedGeneration and AttemptedGeneration as the status has them. AttemptedGeneration is
-	// that of HelmReleases alone.
+	// Generation comes from the metadata, the other two from the status. Only a HelmRelease has an AttemptedGeneration.
 	Generation, ObservedGeneration, AttemptedGeneration int64
 	Ready, Reconciling, Stalled                         Condition
 
 	// Inventory has the workloads it applied. HasInventory is false for helm-controller before 1.5, which keeps none.
 	Inventory    []ID
 	HasInventory bool
-	// ReleaseName and ReleaseNamespace are those of the latest Helm release.
+	// ReleaseName and ReleaseNamespace name the latest Helm release.
 	ReleaseName, ReleaseNamespace string
 }
 
-// Condition is a condition of a Flux object; its zero value is one that is absent.
+// Condition is a condition of a Flux object. The zero value is an absent condition.
 type Condition struct {
 	Status             string
 	Reason             string
 	ObservedGeneration int64
-	// Message is that of the reason DependencyNotReady alone, which names the dependency. Others may quote manifests.
+	// Message is kept only for DependencyNotReady, where it names the dependency. Other messages may quote manifests.
 	Message string
 }
 
@@ -86,17 +84,17 @@ func (c Condition) isTrue() bool { return c.Status == "True" }
 
 func (o *FluxObject) String() string { return o.Kind + " " + o.Namespace + "/" + o.Name }
 
-// lists tells whether the object has applied the workload.
+// lists reports whether the object has applied the workload.
 func (o *FluxObject) lists(w Workload) bool {
 	if o.HasInventory || o.Kind != HelmRelease {
 		return slices.Contains(o.Inventory, w.ID())
 	}
-	return w.Labels[helmReleaseName] == o.Name && w.Labels[helmReleaseNamespace] == o.Namespace &&
+	return w.Labels[HelmReleaseLabel] == o.Name && w.Labels[helmReleaseNamespace] == o.Namespace &&
 		o.ReleaseName != "" && w.Annotations[releaseName] == o.ReleaseName && w.Annotations[releaseNamespace] == o.ReleaseNamespace
 }
 
-// disown says why an object that may claim the workload does not own it, empty if it does.
-func (o *FluxObject) disown(w Workload) string {
+// whyNotOwner says why the object does not own the workload. It is empty for an owner.
+func (o *FluxObject) whyNotOwner(w Workload) string {
 	switch {
 	case !o.lists(w):
 		return o.String() + " does not have the workload in its inventory"
@@ -119,14 +117,14 @@ func (o *FluxObject) active() *Hold {
 	}
 }
 
-// synced holds until the object has applied its present spec and source and rests. Ready alone does not say that: a
+// synced holds until the object has applied its current spec and source and is idle. Ready alone is not enough: a
 // HelmRelease stays Ready while it looks for work.
 func (o *FluxObject) synced() *Hold {
 	switch {
 	case o.Requested:
 		return hold(v1alpha1.ReasonSyncInProgress, o.String()+" was asked to reconcile and has not yet")
 	case o.Stalled.isTrue():
-		return hold(v1alpha1.ReasonOutOfSync, o.String()+" is stalled: "+o.Stalled.Reason+o.revival())
+		return hold(v1alpha1.ReasonOutOfSync, o.String()+" is stalled: "+o.Stalled.Reason+o.retryHint())
 	case o.applied():
 		return nil
 	case o.failed() && o.Ready.Reason == healthCheckCanceled:
@@ -145,44 +143,34 @@ func (o *FluxObject) synced() *Hold {
 	}
 }
 
-// applied tells whether a Kustomization has applied everything although it is not ready: what comes after that is pruning,
-// and then the health checks. The workload they wait for may be the very one that needs its restart.
+// applied reports whether a Kustomization that is not ready has still applied everything. Only pruning and health checks
+// remain then, and the checks may be waiting for this very restart.
 func (o *FluxObject) applied() bool {
 	left := o.Ready.Reason == pruneFailed || o.Ready.Reason == healthCheckFailed
 	return o.Kind == Kustomization && (o.CheckingHealth || left && o.failed())
 }
 
-// failed tells whether the last reconciliation of the present spec failed. While the next try is only due, Reconciling stays
-// True, with a reason of its own. A HelmRelease whose prerequisites are not met keeps the reason of one that runs.
+// failed reports whether the last reconciliation of the current spec failed. Reconciling stays True until the retry, with
+// the reason ProgressingWithRetry. A HelmRelease with unmet prerequisites even keeps the reason of a running reconciliation.
 func (o *FluxObject) failed() bool {
 	return o.Ready.Status == "False" && o.Ready.ObservedGeneration == o.Generation &&
 		(o.Kind == HelmRelease || !o.Reconciling.isTrue() || o.Reconciling.Reason == progressingWithRetry)
 }
 
-// revival is how to have Flux try again what it has given up.
-func (o *FluxObject) revival() string {
+// retryHint gives the command that makes Flux retry a release it has given up.
+func (o *FluxObject) retryHint() string {
 	if o.Stalled.Reason != retriesExceeded {
 		return ""
 	}
-	return fmt.Sprintf("; flux reconcile helmrelease %s --namespace %s --reset has it tried again", o.Name, o.Namespace)
+	return fmt.Sprintf("; flux reconcile helmrelease %s --namespace %s --reset retries it", o.Name, o.Namespace)
 }
 
-// cause is the reason, with the dependency that is waited for.
+// cause returns the reason, and names the dependency if Flux waits for one.
 func (c Condition) cause() string {
 	if c.Reason != DependencyNotReady || c.Message == "" {
 		return c.Reason
 	}
 	return fmt.Sprintf("%s (%s)", c.Reason, c.Message)
-}
-
-// ParseInventoryID parses the id of an entry of an inventory, <namespace>_<name>_<group>_<kind>, and returns false for
-// objects that are no workloads (fluxcd/pkg, ssa).
-func ParseInventoryID(value string) (ID, bool) {
-	parts := strings.Split(value, "_")
-	if len(parts) != 4 {
-		return ID{}, false
-	}
-	return IDOf(parts[2], parts[3], parts[0], parts[1])
 }
 
 // FluxName names a Flux object.
@@ -191,10 +179,10 @@ type FluxName struct{ Kind, Namespace, Name string }
 // FluxClaims are the objects that the labels of a workload name as its owners.
 func FluxClaims(w Workload) []FluxName {
 	var claims []FluxName
-	if name := w.Labels[kustomizationName]; name != "" {
+	if name := w.Labels[KustomizationLabel]; name != "" {
 		claims = append(claims, FluxName{Kustomization, w.Labels[kustomizationNamespace], name})
 	}
-	if name := w.Labels[helmReleaseName]; name != "" {
+	if name := w.Labels[HelmReleaseLabel]; name != "" {
 		claims = append(claims, FluxName{HelmRelease, w.Labels[helmReleaseNamespace], name})
 	}
 	return claims

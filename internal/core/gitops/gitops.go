@@ -1,6 +1,5 @@
-// Package gitops judges what Argo CD and Flux say about a workload: who owns it, whether sync windows are open, whether
-// the owner is in sync. It works on facts that were read elsewhere, and it picks no favourite: a label or an annotation is
-// a claim, and only an object that targets this cluster and lists the workload in its own inventory is an owner.
+// Package gitops judges facts from Argo CD and Flux: which object owns a workload, whether its sync windows are open, and whether it is
+// in sync. A label or an annotation is only a claim. An owner has to target this cluster and list the workload in its own inventory.
 package gitops
 
 import (
@@ -10,7 +9,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Workload is what a workload says about itself.
+// Workload is the metadata of a workload.
 type Workload struct {
 	Kind      v1alpha1.WorkloadKind
 	Namespace string
@@ -33,28 +32,14 @@ func (w Workload) ID() ID { return ID{Kind: w.Kind, Namespace: w.Namespace, Name
 // WorkloadsGroup is the API group of the workloads that KICK manages.
 const WorkloadsGroup = "apps"
 
-// IDOf returns the ID of an entry of an inventory, and false for an object that is no workload.
-func IDOf(group, kind, namespace, name string) (ID, bool) {
-	if group != WorkloadsGroup {
-		return ID{}, false
-	}
-	switch v1alpha1.WorkloadKind(kind) {
-	case v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet:
-		return ID{Kind: v1alpha1.WorkloadKind(kind), Namespace: namespace, Name: name}, true
-	default:
-		return ID{}, false
-	}
-}
-
-// Facts are what the tools of the cluster say about one workload. The zero value knows nothing and blocks whatever
-// asks it.
+// Facts are what the tools of the cluster say about one workload. The zero value blocks every restart that depends on a tool.
 type Facts struct {
 	Workload Workload
 	ArgoCD   ArgoCD
 	Flux     Flux
 }
 
-// Presence tells whether the objects of a tool can be read.
+// Presence says whether the objects of a tool can be read.
 type Presence int
 
 // The presences. The zero value is Unreadable, so that facts nobody gathered permit nothing.
@@ -76,7 +61,7 @@ type Availability struct {
 	Within []string
 }
 
-// nowhere says where an object is not that was not found.
+// nowhere says where KICK has searched for a missing object.
 func (a Availability) nowhere() string {
 	if len(a.Within) == 0 {
 		return "not in this cluster"

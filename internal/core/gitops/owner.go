@@ -16,8 +16,7 @@ type Owner struct {
 	flux        *FluxObject
 }
 
-// Owner returns the owner of the workload that the provider knows, or why it cannot be told. Auto asks both tools and
-// prefers neither.
+// Owner returns the single owner of the workload, or a hold that says why there is none. Auto asks both tools and prefers neither.
 func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Hold) {
 	if blocked := f.unavailable(provider); blocked != nil {
 		return Owner{}, blocked
@@ -44,14 +43,14 @@ func (f *Facts) Owners(provider v1alpha1.GitOpsProvider) []Owner {
 	var owners []Owner
 	if asks(provider, v1alpha1.ProviderArgoCD) && f.ArgoCD.Presence == Readable {
 		for i := range f.ArgoCD.Applications {
-			if a := &f.ArgoCD.Applications[i]; f.ArgoCD.disown(a, f.Workload) == "" {
+			if a := &f.ArgoCD.Applications[i]; f.ArgoCD.whyNotOwner(a, f.Workload) == "" {
 				owners = append(owners, Owner{facts: f, application: a})
 			}
 		}
 	}
 	if asks(provider, v1alpha1.ProviderFlux) && f.Flux.Presence == Readable {
 		for i := range f.Flux.Objects {
-			if o := &f.Flux.Objects[i]; o.disown(f.Workload) == "" {
+			if o := &f.Flux.Objects[i]; o.whyNotOwner(f.Workload) == "" {
 				owners = append(owners, Owner{facts: f, flux: o})
 			}
 		}
@@ -59,7 +58,7 @@ func (f *Facts) Owners(provider v1alpha1.GitOpsProvider) []Owner {
 	return owners
 }
 
-// asks tells whether a provider includes the tool.
+// asks reports whether a provider includes the tool.
 func asks(provider, tool v1alpha1.GitOpsProvider) bool {
 	return provider == tool || provider == v1alpha1.ProviderAuto
 }
@@ -87,7 +86,7 @@ func NotInstalled(provider v1alpha1.GitOpsProvider) string {
 	return fmt.Sprintf("%s is not installed in this cluster: the API server does not serve its kinds", provider)
 }
 
-// unknown says what was seen of owners that are none.
+// unknown explains why none of the claims on the workload makes an owner.
 func (f *Facts) unknown(provider v1alpha1.GitOpsProvider) string {
 	var seen []string
 	if asks(provider, v1alpha1.ProviderArgoCD) {
@@ -113,7 +112,7 @@ func (f *Facts) unknown(provider v1alpha1.GitOpsProvider) string {
 func (f *Facts) argoClaims() []string {
 	var seen []string
 	for i := range f.ArgoCD.Applications {
-		if why := f.ArgoCD.disown(&f.ArgoCD.Applications[i], f.Workload); why != "" {
+		if why := f.ArgoCD.whyNotOwner(&f.ArgoCD.Applications[i], f.Workload); why != "" {
 			seen = append(seen, why)
 		}
 	}
@@ -137,7 +136,7 @@ func (f *Facts) argoClaims() []string {
 func (f *Facts) fluxClaims() []string {
 	var seen []string
 	for i := range f.Flux.Objects {
-		if why := f.Flux.Objects[i].disown(f.Workload); why != "" {
+		if why := f.Flux.Objects[i].whyNotOwner(f.Workload); why != "" {
 			seen = append(seen, why)
 		}
 	}
@@ -201,8 +200,8 @@ func (o Owner) Active() *Hold {
 	return o.flux.active()
 }
 
-// Windows holds while the sync windows of the owner are closed, by the rules of Argo CD; Flux has none. Manual tells a
-// restart that a person asked for, which a window may admit where it refuses others.
+// Windows holds while the sync windows of the owner are closed, by the rules of Argo CD; Flux has none. A closed window may
+// still admit a manual restart.
 func (o Owner) Windows(now time.Time, manual bool) *Hold {
 	if o.application == nil {
 		return nil
@@ -210,7 +209,7 @@ func (o Owner) Windows(now time.Time, manual bool) *Hold {
 	return o.facts.ArgoCD.windows(o.application, now, manual)
 }
 
-// Synced holds while the owner is not in sync, or works on it.
+// Synced holds while the owner is out of sync or syncing.
 func (o Owner) Synced() *Hold {
 	if o.application != nil {
 		return o.application.synced(o.facts.Workload)

@@ -296,22 +296,3 @@ func TestParseTrackingID(t *testing.T) {
 		})
 	}
 }
-
-func TestParseInventoryID(t *testing.T) {
-	for value, want := range map[string]gitops.ID{
-		"prod_web_apps_Deployment":   {Kind: v1alpha1.Deployment, Namespace: "prod", Name: "web"},
-		"prod_db_apps_StatefulSet":   {Kind: v1alpha1.StatefulSet, Namespace: "prod", Name: "db"},
-		"prod_log_apps_DaemonSet":    {Kind: v1alpha1.DaemonSet, Namespace: "prod", Name: "log"},
-		"prod_web_apps_ReplicaSet":   {},
-		"prod_x__ConfigMap":          {},
-		"prod_web_other_Deployment":  {},
-		"prod_web_apps":              {},
-		"prod_web_apps_Deployment_x": {},
-	} {
-		t.Run(value, func(t *testing.T) {
-			if got, _ := gitops.ParseInventoryID(value); got != want {
-				t.Errorf("got %v, want %v", got, want)
-			}
-		})
-	}
-}

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -15,7 +16,7 @@ import (
 // Header is an HTTP header to send along.
 type Header struct{ Name, Value string }
 
-// Endpoint is where messages go. All of it is secret: it never writes itself.
+// Endpoint is the destination of messages. All of it is secret, so it prints as a placeholder.
 type Endpoint struct {
 	URL     *url.URL
 	Headers []Header
@@ -27,7 +28,7 @@ func (Endpoint) String() string { return "(secret)" }
 // GoString implements fmt.GoStringer likewise.
 func (Endpoint) GoString() string { return "(secret)" }
 
-// Digest is the same for the same URL and headers. It is for the memory of a process: who could read it might guess at them.
+// Digest identifies the URL and headers. Never store or show it: it is not keyed, so a reader could guess them.
 func (e Endpoint) Digest() [sha256.Size]byte {
 	return sha256.Sum256(fmt.Appendf(nil, "%q %q", e.URL.String(), e.Headers))
 }
@@ -35,7 +36,7 @@ func (e Endpoint) Digest() [sha256.Size]byte {
 // headerName is what RFC 9110 calls a token.
 var headerName = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
 
-// ownHeaders are those that KICK or HTTP itself sets.
+// ownHeaders are set by KICK or by the HTTP transport.
 var ownHeaders = []string{
 	"connection", "content-encoding", "content-length", "content-type", "expect", "host", "idempotency-key", "keep-alive",
 	"proxy-connection", "te", "trailer", "transfer-encoding", "upgrade",
@@ -92,17 +93,17 @@ func parseHeaders(text string) ([]Header, error) {
 
 func isControl(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
 
-// Hosts are those that messages may go to.
+// Hosts lists the permitted destinations of messages.
 type Hosts []host
 
-// host is one permission: a scheme, a name, a port, where empty stands for the port of the scheme and "*" for any.
+// host is one permitted destination. An empty port means the default port of the scheme, and "*" means any port.
 type host struct{ scheme, name, port string }
 
-// errHost says what a permission looks like.
+// errHost shows the accepted forms.
 var errHost = errors.New("want a host such as hooks.example.com, *.example.com or https://hooks.example.com:8443")
 
-// ParseHosts reads permissions. A host alone stands for https and its usual port; a first label of * stands for one label or
-// more; a port of * for any.
+// ParseHosts parses permitted destinations. A bare host means https on port 443. A leading * matches one or more labels, and
+// the port * matches any port.
 func ParseHosts(texts []string) (Hosts, error) {
 	var hosts Hosts
 	for _, text := range texts {
@@ -111,7 +112,7 @@ func ParseHosts(texts []string) (Hosts, error) {
 			scheme, rest = "https", text
 		}
 		name, port, _ := strings.Cut(rest, ":")
-		if address, sixth := strings.CutPrefix(rest, "["); sixth { // an address of IPv6
+		if address, ipv6 := strings.CutPrefix(rest, "["); ipv6 {
 			name, port, _ = strings.Cut(address, "]")
 			port = strings.TrimPrefix(port, ":")
 		}
@@ -128,7 +129,7 @@ var (
 	portPart = regexp.MustCompile(`^(\*|[0-9]{1,5})?$`)
 )
 
-// Permit tells whether messages may go to a URL.
+// Permit reports whether messages may go to a URL.
 func (h Hosts) Permit(target *url.URL) bool {
 	return slices.ContainsFunc(h, func(permitted host) bool {
 		return permitted.scheme == target.Scheme && permitted.admitsName(strings.ToLower(target.Hostname())) &&
@@ -143,17 +144,10 @@ func (h host) admitsName(name string) bool {
 	return name == h.name
 }
 
-// usualPorts are those that a URL need not name.
-var usualPorts = map[string]string{"http": "80", "https": "443"}
+// defaultPorts are the default ports of the schemes.
+var defaultPorts = map[string]string{"http": "80", "https": "443"}
 
 func (h host) admitsPort(port string) bool {
-	usual := usualPorts[h.scheme]
-	if port == "" {
-		port = usual
-	}
-	want := h.port
-	if want == "" {
-		want = usual
-	}
-	return want == "*" || want == port
+	usual := defaultPorts[h.scheme]
+	return h.port == "*" || cmp.Or(h.port, usual) == cmp.Or(port, usual)
 }

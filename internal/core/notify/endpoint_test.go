@@ -103,7 +103,7 @@ func TestMessagesGoToPermittedHostsOnly(t *testing.T) {
 	}
 }
 
-func TestPermissionsThatAreNoneAreRefused(t *testing.T) {
+func TestInvalidHostsAreRefused(t *testing.T) {
 	for _, text := range []string{"", "*", "*.", "https://", "a.test/path", "ftp://a.test", "a.test:http", "a.*.test", "user@a.test", "a b", "https://a.test:123456"} {
 		if hosts, err := ParseHosts([]string{"good.test", text}); err == nil || !strings.Contains(err.Error(), "want a host such as") {
 			t.Errorf("%q: %v, %v", text, hosts, err)

@@ -1,9 +1,8 @@
-// Package notify decides what a KickNotification tells about a KickRequest, and what its messages look like. It sends
-// nothing.
+// Package notify decides which messages a KickNotification sends about a KickRequest, and composes them. It sends nothing.
 //
-// What there is to tell is derived from the status of the request, and what has been told is recorded on the request
-// itself, so that nothing depends on the memory of a manager: a message is told at least once. Its id is made of the
-// request, of what happened and of when it happened, and is the same however often it is told.
+// Events are derived from the status of the request, and deliveries are recorded on the request. A message is therefore sent
+// at least once, even if the manager restarts. Its id consists of the request, the type and the time of the event, so a
+// repeated message has the same id.
 package notify
 
 import (
@@ -11,15 +10,14 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Event is something to tell. Its JSON is the body of a message in the format JSON, and the data of a CloudEvent.
+// Event is the subject of a message. Its JSON is the body of a message in the format JSON, and the data of a CloudEvent.
 type Event struct {
-	// ID is the same whenever this event is told, and no other event has it.
+	// ID is unique to the event and stays the same when the message is repeated.
 	ID string `json:"id"`
 	// Type is what happened.
 	Type v1alpha1.NotificationEvent `json:"type"`
@@ -29,13 +27,13 @@ type Event struct {
 	Namespace string `json:"namespace"`
 	// Request is the name of the request.
 	Request string `json:"request"`
-	// Workload is what is restarted.
+	// Workload is the target of the request.
 	Workload Workload `json:"workload"`
-	// Phase and Reason are those of the request, Message says them in words.
+	// Phase, Reason and Message come from the status of the request.
 	Phase   v1alpha1.Phase `json:"phase"`
 	Reason  string         `json:"reason"`
 	Message string         `json:"message"`
-	// Causes are the changes that the restart is about, by name. CausesOmitted counts those that are left out.
+	// Causes names the changes behind the restart. CausesOmitted counts the changes that did not fit.
 	Causes        []v1alpha1.SourceChange `json:"causes,omitempty"`
 	CausesOmitted int32                   `json:"causesOmitted,omitempty"`
 }
@@ -46,7 +44,7 @@ type Workload struct {
 	Name string                `json:"name"`
 }
 
-// End is what a request tells by having ended, nil if it has not, or in a way that is not told.
+// End returns the event for a request that has succeeded or failed, and nil for any other request.
 func End(request *v1alpha1.KickRequest) *Event {
 	var kind v1alpha1.NotificationEvent
 	switch request.Status.Phase {
@@ -60,11 +58,11 @@ func End(request *v1alpha1.KickRequest) *Event {
 	if request.Status.CompletedAt == nil {
 		return nil
 	}
-	return about(request, kind, *request.Status.CompletedAt)
+	return newEvent(request, kind, *request.Status.CompletedAt)
 }
 
-// Waiting is what a request tells by having been open for the threshold, nil if it has not. Then dueAt is when it will
-// have been, zero for a request that is not open.
+// Waiting returns the event for a request that has been open for the threshold. Before then it returns the time at which the
+// event is due. For a request that is not open it returns neither.
 func Waiting(request *v1alpha1.KickRequest, threshold time.Duration, now time.Time) (event *Event, dueAt time.Time) {
 	since := request.Status.OpenSince()
 	if since.IsZero() {
@@ -74,13 +72,13 @@ func Waiting(request *v1alpha1.KickRequest, threshold time.Duration, now time.Ti
 	if now.Before(dueAt) {
 		return nil, dueAt
 	}
-	// The id is that of the wait and not of the threshold, which may be changed while it lasts.
-	event = about(request, v1alpha1.NotifyWaitingTooLong, metav1.NewMicroTime(since))
+	// The id uses the start of the wait, because the threshold may be edited during the wait.
+	event = newEvent(request, v1alpha1.NotifyWaitingTooLong, metav1.NewMicroTime(since))
 	event.Time = metav1.NewMicroTime(dueAt.UTC())
 	return event, time.Time{}
 }
 
-func about(request *v1alpha1.KickRequest, kind v1alpha1.NotificationEvent, at metav1.MicroTime) *Event {
+func newEvent(request *v1alpha1.KickRequest, kind v1alpha1.NotificationEvent, at metav1.MicroTime) *Event {
 	status := &request.Status
 	event := &Event{
 		ID:        fmt.Sprintf("%s-%s-%d", request.UID, kind, at.UnixMicro()),
@@ -92,14 +90,12 @@ func about(request *v1alpha1.KickRequest, kind v1alpha1.NotificationEvent, at me
 		Phase:     status.Phase,
 		Causes:    slices.Clone(status.Causes), CausesOmitted: status.CausesOmitted,
 	}
-	if ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		event.Reason, event.Message = ready.Reason, ready.Message
-	}
+	event.Reason, event.Message = status.Ready().Reason, status.Ready().Message
 	return event
 }
 
-// MaxAge is after what time an event that could not be told is no longer worth telling.
+// MaxAge is the age at which KICK gives up an undelivered event.
 const MaxAge = 24 * time.Hour
 
-// Expired tells whether an event is too old to be told.
+// Expired reports whether an event is too old to send.
 func (e Event) Expired(now time.Time) bool { return now.Sub(e.Time.Time) > MaxAge }

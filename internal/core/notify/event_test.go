@@ -14,7 +14,7 @@ import (
 
 var opened = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
-// request is one in a phase, whose conditions last changed when it opened, and which ended a minute later.
+// request returns a request in a phase. Its conditions last changed when it opened, and it ended a minute later.
 func request(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequest {
 	ended := metav1.NewMicroTime(opened.Add(time.Minute + time.Microsecond))
 	conditions := state.Conditions(phase, reason)
@@ -92,7 +92,7 @@ func TestARequestWaitsTooLongFromTheThresholdOn(t *testing.T) {
 	}
 }
 
-func TestWhatWasToldIsNotToldAgain(t *testing.T) {
+func TestADeliveredEventIsNotSentAgain(t *testing.T) {
 	end, failure := *End(request(v1alpha1.PhaseSucceeded, "R")), *End(request(v1alpha1.PhaseFailed, "R"))
 	record, news := Record{}.Defer(end)
 	if !news || len(record.Pending) != 1 || !record.Untold(end) {
@@ -155,7 +155,7 @@ func TestARequestKeepsItsNewestEventsPending(t *testing.T) {
 	}
 }
 
-func TestEventsAreToldInTheirOrderAndOnce(t *testing.T) {
+func TestEventsAreSentInOrderAndOnce(t *testing.T) {
 	early, late := Event{ID: "b", Time: metav1.NewMicroTime(opened)}, Event{ID: "a", Time: metav1.NewMicroTime(opened.Add(1000))}
 	if diff := cmp.Diff([]Event{early, late}, InOrder([]Event{late, early, late})); diff != "" {
 		t.Error(diff)

@@ -9,9 +9,9 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Message is what is sent.
+// Message is an event, encoded for a receiver.
 type Message struct {
-	// ID is that of the event, sent as the header Idempotency-Key whatever the format.
+	// ID is the id of the event. Every format sends it in the header Idempotency-Key.
 	ID          string
 	ContentType string
 	Body        []byte
@@ -82,20 +82,15 @@ func sentence(event Event) string {
 	if event.Type != v1alpha1.NotifySucceeded {
 		text += fmt.Sprintf(" (%s): %s", event.Reason, event.Message)
 	}
-	if causes := named(event); causes != "" {
+	if causes := causeNames(event); causes != "" {
 		text += "\nBecause of " + causes
 	}
 	return escape.Replace(text)
 }
 
-func named(event Event) string {
+func causeNames(event Event) string {
 	var names []string
-	more := int(event.CausesOmitted)
-	for i, cause := range event.Causes {
-		if i == maxNamed {
-			more += len(event.Causes) - i
-			break
-		}
+	for _, cause := range event.Causes[:min(len(event.Causes), maxNamed)] {
 		if cause.Kind == v1alpha1.Manual {
 			names = append(names, "a request by "+cause.Name)
 			continue
@@ -103,7 +98,7 @@ func named(event Event) string {
 		names = append(names, fmt.Sprintf("%s %s", cause.Kind, cause.Name))
 	}
 	text := strings.Join(names, ", ")
-	if more > 0 {
+	if more := len(event.Causes) - len(names) + int(event.CausesOmitted); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text

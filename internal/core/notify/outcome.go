@@ -5,9 +5,10 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-// Answer is what an attempt to deliver a message has shown.
+// Answer classifies the result of a delivery attempt.
 type Answer int
 
 // The answers.
@@ -18,23 +19,23 @@ const (
 	Taken
 	// Refused: the receiver does not want this message. It may take others.
 	Refused
-	// Faulty: the receiver finds fault with the message itself, so that sending it again is of little use.
+	// Faulty: the receiver rejects the content of the message, so a retry is unlikely to help.
 	Faulty
-	// Gone: the receiver is there no more and wants to be sent nothing.
+	// Gone: the receiver no longer exists and wants no more messages.
 	Gone
 )
 
-// Outcome is how an attempt to deliver a message ended. Its text is made of nothing that the receiver or the URL said, but
-// for the number of a status and the length of a pause.
+// Outcome is the result of a delivery attempt. Its text shows the status code and the length of a pause, and nothing else
+// from the response or the URL.
 type Outcome struct {
 	Answer Answer
 	// Failure says what went wrong, empty for a delivery.
 	Failure string
-	// Pause is for how long the receiver asks to be sent nothing, zero if it does not.
+	// Pause is the delay that the receiver asks for, zero for none.
 	Pause time.Duration
 }
 
-// Delivered tells whether the receiver took the message.
+// Delivered reports whether the receiver took the message.
 func (o Outcome) Delivered() bool { return o.Answer == Taken }
 
 // OutcomeOfStatus judges the HTTP status of an answer, and the pause that came with it.
@@ -50,16 +51,16 @@ func OutcomeOfStatus(status int, pause time.Duration) Outcome {
 	if pause <= 0 || answer == Gone {
 		return outcome
 	}
-	// Who says when to come back does not mind the message, whatever the status.
+	// A receiver that names a time for the retry has not rejected the message, whatever the status.
 	outcome.Answer, outcome.Pause = Unavailable, pause
 	outcome.Failure += fmt.Sprintf(" and asks for a pause of %s", duration.HumanDuration(pause))
-	if pause > maxAsked {
-		outcome.Failure += fmt.Sprintf(", of which KICK keeps %s", duration.HumanDuration(maxAsked))
+	if pause > maxRequestedPause {
+		outcome.Failure += fmt.Sprintf(", of which KICK keeps %s", duration.HumanDuration(maxRequestedPause))
 	}
 	return outcome
 }
 
-// statusGone is the HTTP status that says so.
+// statusGone is http.StatusGone. The core does not import net/http.
 const statusGone = 410
 
 func answerOf(status int) Answer {
@@ -82,7 +83,7 @@ func answerOf(status int) Answer {
 }
 
 const (
-	// pace is the time between two messages to one receiver. Chats permit one a second, and switch off who sends more for long.
+	// pace is the time between two messages to one receiver. Chat services allow one a second and disable senders that keep exceeding it.
 	//
 	// Source: https://api.slack.com/docs/rate-limits
 	pace = time.Second
@@ -90,13 +91,11 @@ const (
 	longestPause = 5 * time.Minute
 )
 
-// Pause is how long to wait after so many failures in a row.
+// Pause returns the back-off after a number of consecutive failures.
 func Pause(failures int) time.Duration {
-	pause := pace
-	for range failures - 1 {
-		if pause *= 2; pause >= longestPause {
-			return longestPause
-		}
+	backoff := wait.Backoff{Duration: pace, Factor: 2, Steps: failures - 1, Cap: longestPause}
+	for backoff.Steps > 0 {
+		backoff.Step()
 	}
-	return pause
+	return backoff.Duration
 }

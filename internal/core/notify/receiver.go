@@ -4,17 +4,18 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// maxAsked is how much of a pause is kept that the receiver asks for. After a longer one there would be little left to tell.
-const maxAsked = time.Hour
+// maxRequestedPause caps the pause that a receiver can ask for. After a longer pause most messages would be outdated.
+const maxRequestedPause = time.Hour
 
-// Receiver is what the answers of a receiver have shown. Every message to it has to wait for it. The zero value is one that
-// was sent nothing yet.
+// Receiver is the state of a receiver, as its answers show it. All messages to the receiver share this state. The zero value
+// is a receiver that has had no message yet.
 type Receiver struct {
-	// Failure says why it takes no messages, empty while it does.
+	// Failure says why the receiver takes no messages. It is empty while deliveries work.
 	Failure string
-	// Gone is true where it wants to be sent nothing more.
+	// Gone is true if the receiver wants no more messages.
 	Gone bool
 	// Until is the end of the pause that it asked for, zero for none.
 	Until time.Time
@@ -23,7 +24,7 @@ type Receiver struct {
 	failures int
 }
 
-// Paused is a receiver that has asked for a pause which is on record.
+// Paused restores a receiver from a stored pause.
 func Paused(pause *v1alpha1.NotificationPause) Receiver {
 	if pause.Until == nil {
 		return Receiver{}.After(OutcomeOfStatus(statusGone, 0), time.Time{})
@@ -32,43 +33,35 @@ func Paused(pause *v1alpha1.NotificationPause) Receiver {
 }
 
 // Free is when the next message may go out, unless the receiver is gone.
-func (r Receiver) Free() time.Time { return later(r.Until, r.sentAt.Add(Pause(r.failures))) }
+func (r Receiver) Free() time.Time { return instant.Latest(r.Until, r.sentAt.Add(Pause(r.failures))) }
 
-// Busy is the receiver while it is sent a message.
+// Busy returns the state while a message is in flight.
 func (r Receiver) Busy(now time.Time) Receiver {
 	r.sentAt = now
 	return r
 }
 
-// After is the receiver after an attempt to send it a message.
+// After returns the state after a delivery attempt.
 func (r Receiver) After(outcome Outcome, now time.Time) Receiver {
-	after := Receiver{sentAt: now, Until: r.Until} // Another message may have met the pause while this one was under way.
+	after := Receiver{sentAt: now, Until: r.Until} // A concurrent message may have received a pause.
 	switch outcome.Answer {
 	case Gone:
 		after.Failure, after.Gone = outcome.Failure, true
 	case Unavailable:
 		after.Failure, after.failures = outcome.Failure, r.failures+1
-		if outcome.Pause > 0 { // In whole seconds, as it is put on record.
-			after.Until = later(r.Until, now.Add(min(outcome.Pause, maxAsked)+time.Second-1).Truncate(time.Second))
+		if outcome.Pause > 0 { // Rounded up, because the status stores whole seconds.
+			after.Until = instant.Latest(r.Until, now.Add(min(outcome.Pause, maxRequestedPause)+time.Second-1).Truncate(time.Second))
 		}
-	default: // It answers, whatever it thinks of the message.
+	default: // The receiver is reachable, even if it refuses this message.
 	}
 	return after
 }
 
-// Afresh is the receiver after somebody has changed how it is sent to: there is no reason to wait for what failed before. What
-// it asked for itself still holds.
+// Afresh drops the back-off after a change of the configuration. A pause that the receiver asked for still holds.
 func (r Receiver) Afresh(now time.Time) Receiver {
 	afresh := Receiver{sentAt: r.sentAt, Until: r.Until}
 	if now.Before(r.Until) {
 		afresh.Failure = r.Failure
 	}
 	return afresh
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

@@ -11,7 +11,7 @@ import (
 
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
-func TestAReceiverIsFree(t *testing.T) {
+func TestWhenAReceiverTakesTheNextMessage(t *testing.T) {
 	taken, broken, refused := OutcomeOfStatus(200, 0), OutcomeOfStatus(500, 0), OutcomeOfStatus(404, 0)
 	for name, tc := range map[string]struct {
 		answers []Outcome
@@ -46,7 +46,7 @@ func TestAPauseOnRecordEndsNoEarlierThanAskedFor(t *testing.T) {
 	}
 }
 
-func TestWhatIsChangedIsTriedAgain(t *testing.T) {
+func TestAChangedConfigurationDropsTheBackOff(t *testing.T) {
 	broken := Receiver{}
 	for range 5 {
 		broken = broken.After(OutcomeOfStatus(500, 0), noon)

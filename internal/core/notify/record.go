@@ -4,18 +4,19 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// maxPending bounds how many events of one request wait on it: the newest. Beyond it, the oldest is given up.
+// maxPending bounds the undelivered events of one request. Beyond it, KICK gives up the oldest.
 const maxPending = 4
 
-// Record is what one KickNotification has told about one request, and what it could not tell so far. It is kept in an
-// annotation of the request, and goes with it.
+// Record holds the delivered and the pending events of one KickNotification for one request. It is stored in an annotation
+// of the request, so it is deleted with the request.
 type Record struct {
-	// Told is the id of the last event of each type that was told, or given up.
+	// Told holds, for each type, the id of the last event that was delivered or given up.
 	Told map[v1alpha1.NotificationEvent]string `json:"told,omitempty"`
 	// Pending are the events that the receiver has not taken yet, oldest first. They may be about an end that the status of
 	// the request no longer shows.
@@ -27,7 +28,7 @@ func AnnotationOf(notification string) string {
 	return v1alpha1.NotificationRecordPrefix + notification
 }
 
-// RecordOf reads the record of a notification. One that cannot be read counts as empty: it is better to tell twice.
+// RecordOf reads the record of a notification. An unreadable record counts as empty: a repeated message is better than a lost one.
 func RecordOf(request *v1alpha1.KickRequest, notification string) Record {
 	var record Record
 	if err := json.Unmarshal([]byte(request.Annotations[AnnotationOf(notification)]), &record); err != nil {
@@ -40,22 +41,19 @@ func RecordOf(request *v1alpha1.KickRequest, notification string) Record {
 func (r Record) Text() (string, error) {
 	text, err := json.Marshal(r)
 	if err != nil {
-		return "", fmt.Errorf("write down what was told: %w", err)
+		return "", fmt.Errorf("encode the delivery record: %w", err)
 	}
 	return string(text), nil
 }
 
-// Untold tells whether an event is not the last of its type that was told.
+// Untold reports whether the event differs from the last settled event of its type.
 func (r Record) Untold(event Event) bool { return r.Told[event.Type] != event.ID }
 
-// Settle records that an event was told, or given up.
+// Settle records that an event was delivered or given up.
 func (r Record) Settle(event Event) Record {
-	settled := Record{Told: map[v1alpha1.NotificationEvent]string{event.Type: event.ID}}
-	for kind, id := range r.Told {
-		if kind != event.Type {
-			settled.Told[kind] = id
-		}
-	}
+	settled := Record{Told: map[v1alpha1.NotificationEvent]string{}}
+	maps.Copy(settled.Told, r.Told)
+	settled.Told[event.Type] = event.ID
 	for _, pending := range r.Pending {
 		if pending.ID != event.ID {
 			settled.Pending = append(settled.Pending, pending)
@@ -64,7 +62,7 @@ func (r Record) Settle(event Event) Record {
 	return settled
 }
 
-// Defer records that an event could not be told yet. It reports whether that is news.
+// Defer adds an event to the pending events, and reports whether the record changed.
 func (r Record) Defer(event Event) (Record, bool) {
 	if slices.ContainsFunc(r.Pending, func(pending Event) bool { return pending.ID == event.ID }) {
 		return r, false
@@ -77,7 +75,7 @@ func (r Record) Defer(event Event) (Record, bool) {
 // byTime orders events by when they happened.
 func byTime(a, b Event) int { return cmp.Or(a.Time.Compare(b.Time.Time), cmp.Compare(a.ID, b.ID)) }
 
-// InOrder sorts events by when they happened, and leaves out what is there twice, also where another threshold has moved its time.
+// InOrder sorts events by time and drops repeated ids. Two events with one id differ in time if the threshold was edited.
 func InOrder(events []Event) []Event {
 	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Compare(a.ID, b.ID) })
 	events = slices.CompactFunc(events, func(a, b Event) bool { return a.ID == b.ID })

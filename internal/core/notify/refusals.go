@@ -4,16 +4,18 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// maxRefusals is how often a message is sent that the receiver finds fault with.
+// maxRefusals bounds the attempts for a message that the receiver answers with Faulty.
 const maxRefusals = 5
 
-// Refusals are the messages of one notification that a receiver did not want, though it answers. They are sent again after
-// pauses of their own, and the others pass them meanwhile.
+// Refusals tracks the messages of one notification that a reachable receiver has refused. Each has its own back-off, so that
+// other messages can overtake it.
 type Refusals struct {
 	known map[string]refusal
-	// row is how many messages were refused since the last one was taken. A receiver that refuses them all is asked less and less.
+	// row counts the messages refused since the last delivery. It slows down sending to a receiver that refuses everything.
 	row       int
 	notBefore time.Time
 }
@@ -43,8 +45,8 @@ func (r *Refusals) Add(id string, outcome Outcome, now time.Time) bool {
 // Taken notes that the receiver takes messages.
 func (r *Refusals) Taken() { r.row, r.notBefore = 0, time.Time{} }
 
-// Next chooses the message to send next, and tells when. That is the first one that was not refused, or else the one whose pause
-// ends first.
+// Next returns the index of the next message and the time to send it. It picks the first message that was never refused, or
+// else the message whose pause ends first.
 func (r *Refusals) Next(events []Event) (int, time.Time) {
 	next := 0
 	for i, event := range events {
@@ -52,10 +54,10 @@ func (r *Refusals) Next(events []Event) (int, time.Time) {
 			next = i
 		}
 	}
-	return next, later(r.known[events[next].ID].notBefore, r.notBefore)
+	return next, instant.Latest(r.known[events[next].ID].notBefore, r.notBefore)
 }
 
-// Failure says how the first of these messages that was refused was answered, empty if none was.
+// Failure returns the failure of the first refused event, empty if none was refused.
 func (r *Refusals) Failure(events []Event) string {
 	for _, event := range events {
 		if refused, found := r.known[event.ID]; found {

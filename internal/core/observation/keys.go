@@ -7,17 +7,17 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
 // maxRemoved is how many removed keys are remembered.
 const maxRemoved = 256
 
-// Keys is what is remembered of the keys of a source, each name once, sorted by name: a map would take several times the
-// memory for the one or two keys that most sources have. It is nil for a source of too many keys: then any change counts as
-// a change of all.
+// Keys records the keys of a source, sorted by name. Most sources have one or two keys, for which a map would take several
+// times the memory. Keys is nil if the source has too many keys; every change then counts for all keys.
 type Keys []KeyRecord
 
-// KeyRecord is what is remembered of one key.
+// KeyRecord is the recorded state of one key.
 type KeyRecord struct {
 	Name string
 	// Digest of the value, nil for a key that was removed.
@@ -26,7 +26,7 @@ type KeyRecord struct {
 	ChangedAt time.Time
 }
 
-// KeysOf puts records of keys in order. Of two with one name the first counts.
+// KeysOf sorts records by name. If a name is repeated, the first record wins.
 func KeysOf(records ...KeyRecord) Keys {
 	keys := make(Keys, len(records))
 	copy(keys, records)
@@ -34,7 +34,7 @@ func KeysOf(records ...KeyRecord) Keys {
 	return slices.CompactFunc(keys, func(a, b KeyRecord) bool { return a.Name == b.Name })
 }
 
-// Of returns what is remembered of a key, and whether anything is.
+// Of looks up the record of a key.
 func (k Keys) Of(name string) (KeyRecord, bool) {
 	i, known := slices.BinarySearchFunc(k, name, func(r KeyRecord, name string) int { return cmp.Compare(r.Name, name) })
 	if !known {
@@ -43,8 +43,7 @@ func (k Keys) Of(name string) (KeyRecord, bool) {
 	return k[i], true
 }
 
-// unlisted is the name, which no key can have, under which the keys are remembered that may have gone while there were too many to be
-// recorded.
+// unlisted stands for all keys that may have been removed while the source had too many to record. No real key has this name.
 const unlisted = ""
 
 // observe returns the keys after a change of the source at the given time.
@@ -63,8 +62,7 @@ func (k Keys) observe(seen map[string][]byte, changedAt time.Time) Keys {
 	return KeysOf(append(next, k.without(seen, changedAt)...)...)
 }
 
-// begin returns the list to which the keys seen at the given time are to be added, with what is remembered of the others where there were
-// too many before.
+// begin starts a new list of records. It adds the record unlisted if the source had too many keys before.
 func (k Keys) begin(seen int, changedAt time.Time) []KeyRecord {
 	next := make([]KeyRecord, 0, seen)
 	if k == nil {
@@ -73,7 +71,7 @@ func (k Keys) begin(seen int, changedAt time.Time) []KeyRecord {
 	return next
 }
 
-// without returns what is to be remembered of the keys that are not among those seen at the given time.
+// without returns the records of the keys that are missing from seen. Newly removed keys are dated changedAt.
 func (k Keys) without(seen map[string][]byte, changedAt time.Time) []KeyRecord {
 	gone := k.removed(seen)
 	for i := range gone {
@@ -84,7 +82,7 @@ func (k Keys) without(seen map[string][]byte, changedAt time.Time) []KeyRecord {
 	return gone
 }
 
-// removed lists the keys that are not among those seen, the ones that went last first, as many as are remembered.
+// removed lists up to maxRemoved keys that are missing from seen, the most recently removed first.
 func (k Keys) removed(seen map[string][]byte) []KeyRecord {
 	var gone []KeyRecord
 	for _, known := range k {
@@ -98,7 +96,7 @@ func (k Keys) removed(seen map[string][]byte) []KeyRecord {
 	return gone[:min(len(gone), maxRemoved)]
 }
 
-// lost tells whether a key that the source had is not among those seen.
+// lost reports whether a key has been removed since the record was made.
 func (k Keys) lost(seen map[string][]byte) bool {
 	return seen != nil && slices.ContainsFunc(k, func(known KeyRecord) bool {
 		_, present := seen[known.Name]
@@ -106,8 +104,8 @@ func (k Keys) lost(seen map[string][]byte) bool {
 	})
 }
 
-// rebase returns the keys under new digests: those known keep the time of their last change, unless the source was written since. Which of
-// them that changed cannot be told.
+// rebase returns the keys with new digests. Known keys keep their change time unless the source was written since. In that
+// case all keys count as changed, because old and new digests cannot be compared.
 func (k Keys) rebase(seen map[string][]byte, changedAt time.Time, written bool) Keys {
 	if seen == nil {
 		return nil
@@ -123,8 +121,8 @@ func (k Keys) rebase(seen map[string][]byte, changedAt time.Time, written bool) 
 	return KeysOf(append(next, k.without(seen, changedAt)...)...)
 }
 
-// Consumed returns when what a reference consumes of the source last changed, and each consumed key that ever did with
-// its time. Both are empty where none of the keys ever existed.
+// Consumed returns when the content that a reference consumes last changed, and the change time of each consumed key. Both
+// are empty if none of the keys ever existed.
 func (r Record) Consumed(reference deps.Reference) (changedAt time.Time, keys map[string]time.Time) {
 	if reference.Whole || r.Keys == nil {
 		return r.ChangedAt, nil
@@ -137,7 +135,7 @@ func (r Record) Consumed(reference deps.Reference) (changedAt time.Time, keys ma
 		}
 		if ok {
 			keys[name] = known.ChangedAt
-			changedAt = later(changedAt, known.ChangedAt)
+			changedAt = instant.Latest(changedAt, known.ChangedAt)
 		}
 	}
 	return changedAt, keys

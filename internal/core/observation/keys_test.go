@@ -150,7 +150,7 @@ func TestKeysOfSortsAndKeepsTheFirstOfEachName(t *testing.T) {
 	}
 }
 
-// The consumers of an optional key that went have to be restarted, and wait for their window while KICK is upgraded, say.
+// The consumers of a removed optional key may still wait for their window when KICK is upgraded.
 func TestARebasedRecordRemembersRemovedKeys(t *testing.T) {
 	record := seen(content(t, "1", 0, "a1", "b1"), content(t, "2", 10, "a1"))
 	record.KeyID = "lost"
@@ -169,7 +169,7 @@ func TestARebasedRecordRemembersRemovedKeys(t *testing.T) {
 	}
 }
 
-func TestAKeyThatGoesWithTheLastOneTooManyHasChanged(t *testing.T) {
+func TestAKeyRemovedWhileThereWereTooManyCountsAsChanged(t *testing.T) {
 	many := content(t, "1", 0, "a1", "b1")
 	many.Keys = nil // There were too many to be recorded.
 	record := seen(many, content(t, "2", 10, "a1"))
@@ -178,8 +178,8 @@ func TestAKeyThatGoesWithTheLastOneTooManyHasChanged(t *testing.T) {
 	}
 }
 
-// A key that is removed while KICK is upgraded to another encoding is missed by its name.
-func TestARebasedRecordTellsThatAKeyWasRemoved(t *testing.T) {
+// Digests cannot be compared across encodings, but the name of a removed key is missing.
+func TestARebaseDetectsARemovedKey(t *testing.T) {
 	record := seen(content(t, "1", 0, "a1", "b1"))
 	record.KeyID, record.Pending = "lost", false
 	removed, _ := observation.Observe(&record, content(t, "2", 0, "a1"), at(time.Hour)) // The API server does not date that.

@@ -1,5 +1,4 @@
-// Package observation decides what one sight of a source means and when its content changed: Ω, obs, β and θ, §4 and
-// §5 of the model.
+// Package observation compares a source with its record. It decides whether the content changed, and when.
 package observation
 
 import (
@@ -7,29 +6,29 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/fingerprint"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
 // Precision is the resolution of change times. The ledger and the status of requests both carry it in full, so no
 // hop between them rounds a change time.
 const Precision = time.Microsecond
 
-// Record is what is remembered of a source.
+// Record is the stored state of a source.
 type Record struct {
 	// ResourceVersion last seen.
 	ResourceVersion string
-	// ChangedAt is θ, when the content last changed, in whole units of Precision.
+	// ChangedAt is when the content last changed, in whole units of Precision.
 	ChangedAt time.Time
-	// LastWrite is the latest λ seen, also that of a metadata-only write: it tells a later write that the API server
-	// dated from one that it did not.
+	// LastWrite is the latest Sight.LastWrite, even of a write that kept the content. It shows whether the API server has
+	// dated a later write.
 	LastWrite time.Time
-	// CreatedAt is when the API server had created the source that was seen first. It is the zero time in records of a time when that was
-	// not kept.
+	// CreatedAt is the creation time of the source at first sight. It is zero in records from older versions of KICK.
 	CreatedAt time.Time
-	// Fingerprint is φ, made under KeyID and Encoding.
+	// Fingerprint is the digest of the content, made under KeyID and Encoding.
 	Fingerprint []byte
 	KeyID       string
 	Encoding    int32
-	// Keys is what is remembered of each key, nil for a source of too many.
+	// Keys holds the record of each key, nil if the source has too many.
 	Keys Keys
 	// Pending is true while the change may not have reached every consumer.
 	Pending bool
@@ -38,39 +37,39 @@ type Record struct {
 // Sight is a source as the API server returned it.
 type Sight struct {
 	ResourceVersion string
-	// LastWrite is λ: the latest of the creation and the writes that the API server dates in managedFields.
+	// LastWrite is the latest of the creation and the writes that the API server dates in managedFields.
 	LastWrite time.Time
 	// CreatedAt is when the API server created the source.
 	CreatedAt   time.Time
 	Fingerprint []byte
 	KeyID       string
-	// Keys are digests of the values of the keys, nil for a source of too many.
+	// Keys holds the digest of each value, nil if the source has too many keys.
 	Keys map[string][]byte
 }
 
 // Result classifies a sight.
 type Result string
 
-// The classes of §4.
+// The results.
 const (
 	// Baseline: the source was not known. Its content may be new to the consumers.
 	Baseline Result = "Baseline"
-	// Rebased: the source was known under another key or encoding, which cannot be compared. Consumers are not told.
+	// Rebased: the record has another key or encoding, so the digests cannot be compared.
 	Rebased Result = "Rebased"
-	// NoChange: nothing moved.
+	// NoChange: the source has the recorded version and content.
 	NoChange Result = "NoChange"
-	// MetaOnly: the object moved and its content did not.
+	// MetaOnly: the version changed and the content did not.
 	MetaOnly Result = "MetaOnly"
 	// Relevant: the content changed.
 	Relevant Result = "Relevant"
 )
 
-// implausible is how far in the future no write can lie. A date beyond it, from a record that was spoilt, would keep every
-// later write from being told; it counts as none.
+// implausible is how far in the future a recorded write may lie. A later date comes from a damaged record. Observe ignores
+// it, because it would hide the dates of all further writes.
 const implausible = time.Hour
 
-// Observe compares a sight with the record of the source, nil if there is none, at the time now on the API server's
-// clock. It returns the record to keep; for NoChange and MetaOnly that is the old one at the version seen.
+// Observe compares a sight with the record of the source, which may be nil, and returns the record to keep. For NoChange and
+// MetaOnly that is the old record with the new version. The time now must come from the API server's clock.
 func Observe(record *Record, sight Sight, now time.Time) (Record, Result) {
 	if record == nil {
 		return baseline(sight), Baseline
@@ -84,7 +83,7 @@ func Observe(record *Record, sight Sight, now time.Time) (Record, Result) {
 	}
 	next := *record
 	next.ResourceVersion = sight.ResourceVersion
-	next.LastWrite = later(record.LastWrite, sight.LastWrite)
+	next.LastWrite = instant.Latest(record.LastWrite, sight.LastWrite)
 	if bytes.Equal(record.Fingerprint, sight.Fingerprint) {
 		if record.ResourceVersion == sight.ResourceVersion {
 			return next, NoChange
@@ -112,22 +111,21 @@ func baseline(sight Sight) Record {
 	}
 }
 
-// Appeared tells whether a source, or a key of it, came to be with the source, given when it last changed: nothing is on record of any
-// content before. A source that was deleted and made anew with other content has changed.
+// Appeared reports whether changedAt marks the creation of the source, with no earlier content on record. A source that was
+// deleted and recreated with other content has changed, not appeared.
 func (r Record) Appeared(changedAt time.Time) bool {
 	if r.CreatedAt.IsZero() {
-		return changedAt.Equal(changedAt.Truncate(time.Second)) // That is how first sights are dated, and changes are not.
+		return changedAt.Equal(changedAt.Truncate(time.Second)) // Only first sights are dated in whole seconds.
 	}
 	return changedAt.Equal(r.CreatedAt)
 }
 
-// rebase takes the content under the present key. Whether it differs from the recorded one cannot be told from the
-// digests, so the server's dates decide: a source it dates later than the record is delivered at that date, one it
-// does not keeps its change time. A key that is gone tells that it has changed, which the server does not date.
+// rebase records the content under the current key. The digests cannot be compared, so the server's dates decide: the source has changed
+// if its last write is later than the recorded one. A missing key also proves a change, although the server does not date the removal.
 func rebase(record Record, sight Sight, now time.Time) Record {
 	next, written := baseline(sight), sight.LastWrite.After(record.LastWrite)
 	next.Pending = record.Pending || written
-	next.ChangedAt = later(next.ChangedAt, record.ChangedAt)
+	next.ChangedAt = instant.Latest(next.ChangedAt, record.ChangedAt)
 	switch {
 	case written:
 	case record.Keys.lost(sight.Keys):
@@ -136,32 +134,28 @@ func rebase(record Record, sight Sight, now time.Time) Record {
 		next.ChangedAt = record.ChangedAt
 	}
 	next.Keys = record.Keys.rebase(sight.Keys, next.ChangedAt, written)
-	next.LastWrite, next.CreatedAt = later(next.LastWrite, record.LastWrite), record.CreatedAt
+	next.LastWrite, next.CreatedAt = instant.Latest(next.LastWrite, record.LastWrite), record.CreatedAt
 	return next
 }
 
-// changeTime dates a change of content. The API server dates most writes, in whole seconds; within that second the
-// time of observation is the better evidence. Outside it the server is believed, and the change may have come as late as
-// the end of the second: a clock that is not beyond the beginning of the second would otherwise date the change to that
-// beginning, and a container that started before the change in that second would count as one that carries it. The
-// server does not date a write that only removes a key, a second write in one second, or one that strips managedFields:
-// those happened after the recorded write and are dated now. Change times of one source never go back, so that "covered"
-// can be told by comparison.
+// changeTime dates a change of content.
+//
+// The API server dates most writes, in whole seconds. If now lies within that second, it is the more exact date. Otherwise the
+// change is dated to the end of the second. An earlier date would make a container that started in that second, but before the
+// change, count as fresh.
+//
+// The server does not date a write that only removes a key, a second write in one second, or a write that strips managedFields.
+// These are dated now.
+//
+// The change times of a source never go back, so a comparison shows whether a stamp covers a change.
 func changeTime(record Record, lastWrite, now time.Time) time.Time {
 	now = now.Truncate(Precision)
-	changed := later(now, lastWrite)
+	changed := instant.Latest(now, lastWrite)
 	if lastWrite.After(record.LastWrite) {
 		endOfSecond := lastWrite.Add(time.Second - Precision)
 		if changed.After(endOfSecond) || !now.After(lastWrite) {
 			changed = endOfSecond
 		}
 	}
-	return later(changed, record.ChangedAt.Add(Precision))
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
+	return instant.Latest(changed, record.ChangedAt.Add(Precision))
 }

@@ -157,7 +157,7 @@ func TestChangeTimesNeverGoBack(t *testing.T) {
 	})
 }
 
-// A Pod waits for a source that does not exist. One that is deleted and made anew may have changed while a Pod was on its way.
+// A Pod waits for a source that does not exist. One that is deleted and recreated may have changed while a Pod was on its way.
 func TestASourceAppearsOnce(t *testing.T) {
 	created := func(version, content string, at time.Time) observation.Sight {
 		s := sight(version, content, at)

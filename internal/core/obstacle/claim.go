@@ -7,10 +7,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 )
 
-// HeldClaim warns of a Deployment whose restart may not get past its own old Pods: new ones have to be ready first, and need a volume that
-// only one node, or one Pod, may use. It is empty where nothing of that kind is to be expected.
+// HeldClaim warns that the restart of a Deployment may deadlock: new Pods have to be ready before old Pods stop, but need a
+// volume that only one node or Pod may use. It is empty if there is no such risk.
 func HeldClaim(deployment *appsv1.Deployment, claims []corev1.PersistentVolumeClaim) string {
 	if !keepsOld(deployment) {
 		return ""
@@ -30,15 +31,12 @@ func HeldClaim(deployment *appsv1.Deployment, claims []corev1.PersistentVolumeCl
 	return ""
 }
 
-// keepsOld tells whether every old Pod runs until a new one is available.
+// keepsOld reports whether every old Pod runs until a new one is available.
 func keepsOld(deployment *appsv1.Deployment) bool {
 	if deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
 		return false
 	}
-	rolling, replicas := deployment.Spec.Strategy.RollingUpdate, 1
-	if deployment.Spec.Replicas != nil {
-		replicas = int(*deployment.Spec.Replicas)
-	}
+	rolling, replicas := deployment.Spec.Strategy.RollingUpdate, int(ptr.Deref(deployment.Spec.Replicas, 1))
 	if replicas == 0 || rolling == nil || rolling.MaxUnavailable == nil {
 		return replicas > 0
 	}
@@ -46,7 +44,7 @@ func keepsOld(deployment *appsv1.Deployment) bool {
 	return err == nil && unavailable == 0
 }
 
-// single tells whether a volume is for one node or Pod alone.
+// single reports whether a volume is for one node or Pod alone.
 func single(modes []corev1.PersistentVolumeAccessMode) bool {
 	return len(modes) > 0 && !slices.ContainsFunc(modes, func(mode corev1.PersistentVolumeAccessMode) bool {
 		return mode == corev1.ReadWriteMany || mode == corev1.ReadOnlyMany

@@ -1,5 +1,5 @@
-// Package obstacle says in words what stands in the way of a rollout that does not complete: who refuses its Pods, or which Pod does not
-// get ready and why. It repeats what Kubernetes says and nothing that a container has written, since that may hold a secret.
+// Package obstacle explains why a rollout does not complete: its Pods are refused, or a Pod does not become ready. It quotes
+// Kubernetes and never the output of a container, which may hold a secret.
 package obstacle
 
 import (
@@ -16,11 +16,11 @@ type Evidence struct {
 	// Refusal is why the API server did not take a Pod of the workload, empty if it took all.
 	Refusal string
 	Pods    []corev1.Pod
-	// Events are those about the Pods.
+	// Events are the events of the Pods.
 	Events []corev1.Event
 }
 
-// In names the obstacle that holds up most, empty if there is none to be seen.
+// In describes the main obstacle, empty if the evidence shows none.
 func In(evidence Evidence, now time.Time) string {
 	if evidence.Refusal != "" {
 		return "its Pods are refused: " + evidence.Refusal
@@ -45,7 +45,7 @@ func Silent(evidence Evidence, now time.Time) *corev1.Pod {
 	return first
 }
 
-// heldUp returns the Pod that tells most of those that others wait for, and counts the rest.
+// heldUp returns the newest Pod that blocks the rollout, and counts the other blocking Pods.
 func (e Evidence) heldUp(now time.Time) (first *corev1.Pod, others int) {
 	var held []*corev1.Pod
 	for i := range e.Pods {
@@ -56,15 +56,15 @@ func (e Evidence) heldUp(now time.Time) (first *corev1.Pod, others int) {
 	if len(held) == 0 {
 		return nil, 0
 	}
-	return slices.MinFunc(held, inOrder), len(held) - 1
+	return slices.MinFunc(held, newestFirst), len(held) - 1
 }
 
-// inOrder puts the Pod first that tells most: the newest one, since the present template made it.
-func inOrder(a, b *corev1.Pod) int {
+// newestFirst sorts the newest Pod first, because it comes from the current template.
+func newestFirst(a, b *corev1.Pod) int {
 	return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
 }
 
-// holdsUp tells whether others wait for the Pod: it does not get ready, or does not go.
+// holdsUp reports whether the Pod blocks the rollout: it is not ready, or does not terminate.
 func holdsUp(pod *corev1.Pod, now time.Time) bool {
 	if pod.DeletionTimestamp != nil {
 		return overdue(pod, now)
@@ -73,7 +73,7 @@ func holdsUp(pod *corev1.Pod, now time.Time) bool {
 	return ready == nil || ready.Status != corev1.ConditionTrue
 }
 
-// overdue tells whether a Pod that is shutting down takes longer than its grace period, at whose end its deletion is dated.
+// overdue reports whether a terminating Pod has exceeded its grace period, which ends at the deletion timestamp.
 func overdue(pod *corev1.Pod, now time.Time) bool { return pod.DeletionTimestamp.Time.Before(now) }
 
 func (e Evidence) why(pod *corev1.Pod) string {
@@ -121,11 +121,11 @@ func (e Evidence) whyQuiet(pod *corev1.Pod) string {
 // expected are the reasons to wait that every container has at its start.
 var expected = []string{"", "ContainerCreating", "PodInitializing"}
 
-// plain are the reasons whose messages speak of images, Secrets and ConfigMaps by their names. Those of a runtime that could not start a
-// container may repeat its command, in which a value of a Secret can stand.
-var plain = []string{"CreateContainerConfigError", "ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"}
+// quotable lists the reasons whose messages only name images, Secrets and ConfigMaps. Messages of the container runtime may
+// quote a command, and with it the value of a Secret.
+var quotable = []string{"CreateContainerConfigError", "ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"}
 
-// troubleOf says what keeps a container from running, empty if nothing does. What the container itself has said is left out.
+// troubleOf says why a container does not run, empty if it runs or is starting. It leaves out the termination message.
 func troubleOf(status *corev1.ContainerStatus) string {
 	last := ""
 	if ended := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated); ended != nil && ended.ExitCode != 0 {
@@ -138,14 +138,14 @@ func troubleOf(status *corev1.ContainerStatus) string {
 		return ""
 	case last != "":
 		return last + " and waits: " + waiting.Reason
-	case waiting.Message != "" && slices.Contains(plain, waiting.Reason):
+	case waiting.Message != "" && slices.Contains(quotable, waiting.Reason):
 		return fmt.Sprintf("waits: %s: %s", waiting.Reason, waiting.Message)
 	default:
 		return "waits: " + waiting.Reason
 	}
 }
 
-// begun tells whether some container of the Pod has run.
+// begun reports whether some container of the Pod has run.
 func begun(pod *corev1.Pod) bool {
 	ran := func(status corev1.ContainerStatus) bool {
 		return status.State.Running != nil || status.State.Terminated != nil

@@ -14,7 +14,7 @@ import (
 
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
-// pod is one that runs and is ready, but for what is changed.
+// pod returns a running, ready Pod with the given edits.
 func pod(name string, age time.Duration, changes ...func(*corev1.Pod)) corev1.Pod {
 	p := corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(noon.Add(-age))},

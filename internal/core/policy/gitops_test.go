@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-func TestParseReadsWhatGitOpsAsksFor(t *testing.T) {
+func TestParseReadsTheGitOpsSettings(t *testing.T) {
 	no := false
 	for name, tc := range map[string]struct {
 		gitOps            v1alpha1.GitOps

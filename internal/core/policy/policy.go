@@ -1,14 +1,15 @@
-// Package policy decides which workloads and which of their sources the policies of a namespace cover: the managed
-// predicate and the scope D(w), §7 of the model.
+// Package policy decides which workloads the policies of a namespace manage, and which of their sources count.
 package policy
 
 import (
+	"cmp"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	metav1validation "k8s.io/apimachinery/pkg/apis/meta/v1/validation"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/schedule"
@@ -20,21 +21,21 @@ type Policy struct {
 	Suspended bool
 	// DryRun is true for a policy that only says what it would restart.
 	DryRun bool
-	// ByKey is true where only the keys count that a workload consumes.
+	// ByKey is true if only the keys that a workload consumes count.
 	ByKey bool
-	// Schedule says when restarts may run. One that does not parse is closed.
+	// Schedule says when restarts may run. An invalid schedule is closed.
 	Schedule schedule.Schedule
-	// Quiet is how long no change may have come before a restart, MaxQuiet the longest wait for that.
+	// Quiet is the pause in the changes that a restart waits for. MaxQuiet bounds that wait.
 	Quiet, MaxQuiet time.Duration
 	// MinInterval is the shortest time between two restarts of a workload.
 	MinInterval time.Duration
-	// RolloutDeadline is for how long a rollout may come no further, zero for the default.
+	// RolloutDeadline is how long a rollout may go without progress, zero for the default.
 	RolloutDeadline time.Duration
 	// MaxConcurrent is how many workloads of the policy may be restarting at the same time, zero for any number.
 	MaxConcurrent int
 	// Provider is the GitOps tool that restarts wait for.
 	Provider v1alpha1.GitOpsProvider
-	// RequireReconciled is true where its objects have to be in sync, and not only their sync windows open.
+	// RequireReconciled is true if the owner has to be in sync. Otherwise open sync windows are enough.
 	RequireReconciled bool
 	// SelectorsValid is false for a policy whose selectors do not parse: it selects nothing.
 	SelectorsValid bool
@@ -46,8 +47,8 @@ type Policy struct {
 // IgnoreLabel on a source, with the value "true", keeps its changes from counting, whatever the policies say.
 const IgnoreLabel = "kick.dev/ignore"
 
-// Parse checks the spec of a policy and parses it. All faults are returned at once, with the path of each field. A fault
-// in a selector makes the policy select nothing, one in the schedule keeps it closed.
+// Parse checks the spec of a policy and parses it. All faults are returned at once, with the path of each field. A fault in
+// a selector makes the policy select nothing. A fault in the schedule keeps it closed.
 func Parse(policy *v1alpha1.KickPolicy) (Policy, field.ErrorList) {
 	parsed := Policy{
 		Name:         policy.Name,
@@ -57,10 +58,11 @@ func Parse(policy *v1alpha1.KickPolicy) (Policy, field.ErrorList) {
 		workloads:    labels.Nothing(),
 		dependencies: labels.Nothing(),
 	}
-	parsed.Provider, parsed.RequireReconciled = owned(policy.Spec.GitOps)
+	parsed.Provider = cmp.Or(policy.Spec.GitOps.Provider, v1alpha1.ProviderNone)
+	parsed.RequireReconciled = ptr.Deref(policy.Spec.GitOps.RequireReconciled, true)
 	windows, scheduleFaults := schedule.Parse(policy.Spec.Schedule.Windows, field.NewPath("spec", "schedule", "windows"))
 	parsed.Schedule = windows
-	parsed.restrain(&policy.Spec.Restart)
+	parsed.setLimits(&policy.Spec.Restart)
 	discovery := &policy.Spec.Discovery
 	path := field.NewPath("spec", "discovery")
 	workloads, faults := parseSelector(&discovery.WorkloadSelector, path.Child("workloadSelector"))
@@ -77,20 +79,15 @@ func Parse(policy *v1alpha1.KickPolicy) (Policy, field.ErrorList) {
 	return parsed, append(faults, scheduleFaults...)
 }
 
-func (p *Policy) restrain(restart *v1alpha1.Restart) {
+func (p *Policy) setLimits(restart *v1alpha1.Restart) {
 	p.Quiet, p.MaxQuiet = length(restart.QuietPeriod), length(restart.MaxQuiet)
 	p.MinInterval, p.RolloutDeadline = length(restart.MinInterval), length(restart.RolloutDeadline)
-	if restart.MaxConcurrent != nil {
-		p.MaxConcurrent = int(*restart.MaxConcurrent)
-	}
+	p.MaxConcurrent = int(ptr.Deref(restart.MaxConcurrent, 0))
 }
 
 // length reads a duration that the API server defaults; absent means none.
 func length(duration *metav1.Duration) time.Duration {
-	if duration == nil {
-		return 0
-	}
-	return duration.Duration
+	return ptr.Deref(duration, metav1.Duration{}).Duration
 }
 
 func parseSelector(selector *metav1.LabelSelector, path *field.Path) (labels.Selector, field.ErrorList) {
@@ -105,10 +102,10 @@ func parseSelector(selector *metav1.LabelSelector, path *field.Path) (labels.Sel
 	return parsed, nil
 }
 
-// SelectsWorkload tells whether the policy manages a workload with these labels.
+// SelectsWorkload reports whether the policy manages a workload with these labels.
 func (p Policy) SelectsWorkload(workload labels.Labels) bool { return p.workloads.Matches(workload) }
 
-// AdmitsSource tells whether changes of a source with these labels count for the policy.
+// AdmitsSource reports whether changes of a source with these labels count for the policy.
 func (p Policy) AdmitsSource(source labels.Labels) bool {
 	return source.Get(IgnoreLabel) != "true" && p.dependencies.Matches(source)
 }

@@ -188,7 +188,7 @@ func TestScopeAdmitsTheUnionOfSources(t *testing.T) {
 		policyOf("b", everything, only(map[string]string{"tier": "cache"})),
 	), nil)
 	if scope.AdmitsSource(labels.Set{"tier": "db", policy.IgnoreLabel: "true"}) {
-		t.Error("a source that is to be ignored is admitted (C019)")
+		t.Error("a source that is to be ignored is admitted")
 	}
 	for tier, want := range map[string]bool{"db": true, "cache": true, "web": false} {
 		if got := scope.AdmitsSource(labels.Set{"tier": tier}); got != want {

@@ -6,17 +6,18 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Scope is what the policies say together about one workload.
+// Scope combines the policies that apply to one workload.
 type Scope struct {
-	// Policies decide about the workload, sorted by name.
+	// Policies apply to the workload. They are sorted by name.
 	Policies []Policy
 }
 
-// force tells policies that restart from those that only would: a policy decides about a workload where none of
-// greater force selects it.
-func (p Policy) force() int {
+// rank ranks policies. Of the policies that select a workload, only the highest rank applies.
+func (p Policy) rank() int {
 	switch {
 	case p.Suspended:
 		return 1
@@ -27,18 +28,17 @@ func (p Policy) force() int {
 	}
 }
 
-// ScopeOf returns the scope of a workload with these labels under the policies of its namespace. Dry runs count only
-// where no policy that acts selects the workload, and suspended policies only where nothing else does: then its
-// requests are made, and parked.
+// ScopeOf returns the scope of a workload with these labels. Dry runs apply only if no active policy selects the workload.
+// Suspended policies apply only if no other policy selects it; KICK then creates its requests and lets them wait.
 func ScopeOf(policies []Policy, workload labels.Labels) Scope {
 	var selected []Policy
-	force := 0
+	rank := 0
 	for _, policy := range policies {
-		if !policy.SelectsWorkload(workload) || policy.force() < force {
+		if !policy.SelectsWorkload(workload) || policy.rank() < rank {
 			continue
 		}
-		if policy.force() > force {
-			force, selected = policy.force(), nil
+		if policy.rank() > rank {
+			rank, selected = policy.rank(), nil
 		}
 		selected = append(selected, policy)
 	}
@@ -46,21 +46,21 @@ func ScopeOf(policies []Policy, workload labels.Labels) Scope {
 	return Scope{Policies: selected}
 }
 
-// Managed tells whether any policy selects the workload.
+// Managed reports whether any policy selects the workload.
 func (s Scope) Managed() bool { return len(s.Policies) > 0 }
 
-// Suspended tells whether the workload is managed by suspended policies alone.
+// Suspended reports whether the workload is managed by suspended policies alone.
 func (s Scope) Suspended() bool { return s.Managed() && s.Policies[0].Suspended }
 
-// DryRun tells whether the workload is managed by dry runs alone.
+// DryRun reports whether the workload is managed by dry runs alone.
 func (s Scope) DryRun() bool { return s.Managed() && !s.Suspended() && s.Policies[0].DryRun }
 
-// AdmitsSource tells whether a source with these labels is in D(w): the union over the policies in scope.
+// AdmitsSource reports whether any policy in scope admits a source with these labels.
 func (s Scope) AdmitsSource(source labels.Labels) bool {
 	return slices.ContainsFunc(s.Policies, func(p Policy) bool { return p.AdmitsSource(source) })
 }
 
-// ByKey tells whether only the consumed keys of a source with these labels count: every policy that admits it says so.
+// ByKey reports whether only the consumed keys of a source with these labels count: every policy that admits it says so.
 func (s Scope) ByKey(source labels.Labels) bool {
 	return !slices.ContainsFunc(s.Policies, func(p Policy) bool { return !p.ByKey && p.AdmitsSource(source) })
 }
@@ -78,7 +78,7 @@ func (s Scope) MinInterval() time.Duration {
 	return s.longest(func(p Policy) time.Duration { return p.MinInterval })
 }
 
-// RolloutDeadline is the longest rollout deadline of the policies in scope, zero where none says any.
+// RolloutDeadline is the longest rollout deadline of the policies in scope, zero if none sets one.
 func (s Scope) RolloutDeadline() time.Duration {
 	return s.longest(func(p Policy) time.Duration { return p.RolloutDeadline })
 }
@@ -98,4 +98,15 @@ func (s Scope) Names() []string {
 		names[i] = policy.Name
 	}
 	return names
+}
+
+// Providers are the GitOps tools that restarts of the workload wait for, as the policies in scope name them.
+func (s Scope) Providers() []v1alpha1.GitOpsProvider {
+	var providers []v1alpha1.GitOpsProvider
+	for _, p := range s.Policies {
+		if p.Provider != v1alpha1.ProviderNone {
+			providers = append(providers, p.Provider)
+		}
+	}
+	return providers
 }

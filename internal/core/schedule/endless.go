@@ -2,12 +2,11 @@ package schedule
 
 import "time"
 
-// closeLook is how many starts of a window in a row are compared with their ends.
-const closeLook = 500
+// checkedStarts is how many starts of a window in a row are compared with their ends.
+const checkedStarts = 500
 
-// Endless returns the indexes of the windows that are always active from an instant on, because they begin again before
-// they end. It looks at every day of the next 366 and closely at the first few hundred starts, so it may be wrong about a
-// window that ends for less than a day at a time, and seldom.
+// Endless returns the indexes of the windows that never close, because they start again before they end. It samples each of
+// the next 366 days and checks the first checkedStarts starts, so it may miss a rare gap of less than a day.
 func (s Schedule) Endless(from time.Time) []int {
 	var endless []int
 	for i, w := range s.windows {
@@ -19,13 +18,13 @@ func (s Schedule) Endless(from time.Time) []int {
 }
 
 func (w Window) endless(from time.Time) bool {
-	for at := from; at.Before(from.Add(horizon)); at = at.AddDate(0, 0, 1) {
+	for at := from; at.Before(from.Add(Horizon)); at = at.AddDate(0, 0, 1) {
 		if !w.activeAt(at) {
 			return false
 		}
 	}
 	start := w.nextStart(from)
-	for range closeLook {
+	for range checkedStarts {
 		next := w.nextStart(start)
 		if next.IsZero() || next.After(start.Add(w.duration)) {
 			return false

@@ -9,21 +9,20 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// horizon is how far ahead an opening is looked for.
-const horizon = 366 * 24 * time.Hour
+// Horizon is how far ahead an opening is looked for.
+const Horizon = 366 * 24 * time.Hour
 
 // Schedule is a set of windows. The zero value is always open.
 type Schedule struct {
 	windows []Window
-	// allowing is true where an Allow window is listed: then the schedule is closed unless one is active. With Deny
-	// windows alone it is open unless one is.
+	// allowing is true if the schedule has an Allow window. The schedule is then closed by default, and otherwise open by default.
 	allowing bool
-	// closed is true for a schedule that did not parse. What cannot be understood permits nothing.
+	// closed is true for a schedule that did not parse. Such a schedule permits nothing.
 	closed bool
 }
 
-// Parse checks the windows of a policy and parses them. All faults are returned at once; a schedule with faults is
-// closed for good. A window that never begins is a fault too, but only keeps itself from ever being active.
+// Parse checks the windows of a policy and parses them. All faults are returned at once; a schedule with faults is closed
+// for good. A window that never begins is a fault too, but does not close the schedule.
 func Parse(windows []v1alpha1.Window, path *field.Path) (Schedule, field.ErrorList) {
 	var (
 		schedule Schedule
@@ -46,13 +45,13 @@ func Parse(windows []v1alpha1.Window, path *field.Path) (Schedule, field.ErrorLi
 	return schedule, faults
 }
 
-// Open tells whether a restart may run at the instant: some Allow window is active, where there are any, and no Deny
+// Open reports whether a restart may run at the instant: some Allow window is active, where there are any, and no Deny
 // window is.
 func (s Schedule) Open(at time.Time) bool {
 	return !s.closed && s.allowed(at) && !s.active(v1alpha1.WindowDeny, at)
 }
 
-// Invalid tells whether the schedule is closed because it did not parse.
+// Invalid reports whether the schedule is closed because it did not parse.
 func (s Schedule) Invalid() bool { return s.closed }
 
 func (s Schedule) allowed(at time.Time) bool {
@@ -76,8 +75,8 @@ type Opening struct {
 // NextOpening finds the first instant from now on at which the schedule is open.
 func (s Schedule) NextOpening(now time.Time) Opening { return NextCommonOpening([]Schedule{s}, now) }
 
-// nextEdge returns the first instant after the given one at which a closed schedule may open: where no Allow window is
-// active the next start of one, and otherwise the end of the active Deny window that lasts longest.
+// nextEdge returns the next instant at which a closed schedule may open. If the schedule lacks an active Allow window, that
+// is the next start of one. Otherwise it is the latest end of the active Deny windows.
 func (s Schedule) nextEdge(after time.Time) time.Time {
 	allowed := s.allowed(after)
 	var next time.Time

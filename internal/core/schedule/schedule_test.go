@@ -51,17 +51,17 @@ func TestOpen(t *testing.T) {
 		closed  []string
 	}{
 		"no windows": {open: []string{"2025-10-01 12:00 +0000"}},
-		"a window belongs to its start, also across midnight (C055)": {
+		"a window belongs to its start, also across midnight": {
 			windows: []v1alpha1.Window{overnight},
 			open:    []string{"2025-10-03 22:49 -0700", "2025-10-04 00:49 -0700", "2025-10-04 04:59 -0700"},
 			closed:  []string{"2025-10-04 05:00 -0700", "2025-10-05 00:49 -0700"},
 		},
-		"with Deny windows alone the default is open (C056)": {
+		"with Deny windows alone the default is open": {
 			windows: []v1alpha1.Window{deny("2 13 * * *", "1h", "")},
 			open:    []string{"2025-10-01 12:00 +0000", "2025-10-01 14:02 +0000"},
 			closed:  []string{"2025-10-01 13:02 +0000", "2025-10-01 13:30 +0000"},
 		},
-		"any Allow window makes the default closed (C058)": {
+		"any Allow window makes the default closed": {
 			windows: []v1alpha1.Window{allow("0 2 * * *", "1h", ""), deny("0 20 * * *", "1h", "")},
 			open:    []string{"2025-10-01 02:00 +0000", "2025-10-01 02:59 +0000"},
 			closed:  []string{"2025-10-01 03:00 +0000", "2025-10-01 12:00 +0000", "2025-10-01 20:30 +0000"},
@@ -75,22 +75,22 @@ func TestOpen(t *testing.T) {
 			windows: []v1alpha1.Window{allow("0 0 * * *", "36h", "")},
 			open:    []string{"2025-10-01 00:00 +0000", "2025-10-01 23:59 +0000"},
 		},
-		"day of month and day of week are either (C069)": {
+		"day of month and day of week are either": {
 			windows: []v1alpha1.Window{allow("0 2 1 * 1", "1h", "")},
 			open:    []string{"2025-10-01 02:30 +0000", "2025-10-06 02:30 +0000"},
 			closed:  []string{"2025-10-07 02:30 +0000"},
 		},
-		"the default zone is UTC (C073)": {
+		"the default zone is UTC": {
 			windows: []v1alpha1.Window{allow("0 15 * * *", "1h", "")},
 			open:    []string{"2025-10-01 15:00 +0000"},
 			closed:  []string{"2025-10-01 14:59 +0000", "2025-10-01 16:00 +0000"},
 		},
-		"duration is elapsed time when the clocks go back (C067)": {
+		"duration is elapsed time when the clocks go back": {
 			windows: []v1alpha1.Window{allow("0 22 * * *", "8h", berlin)},
 			open:    []string{"2025-10-25 22:00 +0200", "2025-10-26 04:59 +0100"},
 			closed:  []string{"2025-10-25 21:59 +0200", "2025-10-26 05:00 +0100"},
 		},
-		"a repeated start begins at both passes (C067)": {
+		"a repeated start begins at both passes": {
 			windows: []v1alpha1.Window{deny("30 2 * * *", "30m", berlin)},
 			open:    []string{"2025-10-26 02:29 +0200", "2025-10-26 02:00 +0100", "2025-10-26 02:29 +0100", "2025-10-26 03:00 +0100"},
 			closed:  []string{"2025-10-26 02:30 +0200", "2025-10-26 02:59 +0200", "2025-10-26 02:30 +0100", "2025-10-26 02:59 +0100"},
@@ -211,7 +211,7 @@ func TestTheZoneOfTheProcessDecidesNothing(t *testing.T) {
 		"2025-10-01 14:59 +0000": false, "2025-10-01 15:00 +0000": true, "2025-10-01 15:59 +0000": true, "2025-10-01 19:30 +0000": false,
 	} {
 		if got := s.Open(in(t, text).Local()); got != want {
-			t.Errorf("open at %s: %t (C073)", text, got)
+			t.Errorf("open at %s: %t", text, got)
 		}
 	}
 	if got := s.NextOpening(in(t, "2025-10-01 12:00 +0000").Local()).At.Format(time.RFC3339); got != "2025-10-01T15:00:00Z" {
@@ -240,9 +240,9 @@ func TestParseNamesEveryFault(t *testing.T) {
 		"a descriptor with an argument": {allow("@every 1h", "1h", ""), "windows[0].cron", "five fields"},
 		"six fields":                    {allow("0 0 2 * * *", "1h", ""), "windows[0].cron", "6 fields"},
 		"no fields":                     {allow("", "1h", ""), "windows[0].cron", "0 fields"},
-		"a range that wraps (C060)":     {allow("0 0 * * sat-sun", "1h", ""), "windows[0].cron", "range"},
-		"Sunday as 7 (C060)":            {allow("0 0 * * 7", "1h", ""), "windows[0].cron", "above maximum"},
-		"a range up to 7 (C060)":        {allow("30 10 * * 1-7", "1h", ""), "windows[0].cron", "above maximum"},
+		"a range that wraps":            {allow("0 0 * * sat-sun", "1h", ""), "windows[0].cron", "range"},
+		"Sunday as 7":                   {allow("0 0 * * 7", "1h", ""), "windows[0].cron", "above maximum"},
+		"a range up to 7":               {allow("30 10 * * 1-7", "1h", ""), "windows[0].cron", "above maximum"},
 		"minute 60":                     {allow("60 0 * * *", "1h", ""), "windows[0].cron", "above maximum"},
 		"the 30th of February":          {allow("0 0 30 2 *", "1h", ""), "windows[0].cron", "no date ever matches"},
 		"no duration":                   {allow("0 0 * * *", "", ""), "windows[0].duration", "duration such as"},
@@ -250,7 +250,7 @@ func TestParseNamesEveryFault(t *testing.T) {
 		"nothing":                       {allow("0 0 * * *", "0s", ""), "windows[0].duration", "positive"},
 		"less than nothing":             {allow("0 0 * * *", "-1h", ""), "windows[0].duration", "positive"},
 		"an unknown zone":               {allow("0 0 * * *", "1h", "Europe/Atlantis"), "windows[0].timeZone", "IANA"},
-		"the zone of the process":       {allow("0 0 * * *", "1h", "Local"), "windows[0].timeZone", "process"},
+		"the zone of the process":       {allow("0 0 * * *", "1h", "Local"), "windows[0].timeZone", "where KICK runs"},
 		"an unknown kind":               {v1alpha1.Window{Kind: "Maybe", Cron: "0 0 * * *", Duration: "1h"}, "windows[0].kind", "Allow"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -416,8 +416,8 @@ func busiest(t testing.TB) schedule.Schedule {
 	return parse(t, windows...)
 }
 
-// The longest search: every window begins each minute, and the clocks change meanwhile. Admission waits for it, and each
-// decision about a waiting request does.
+// The longest search: every window begins each minute, and the clocks change meanwhile. Admission waits for it, and so does
+// each decision for a waiting request.
 func BenchmarkNextOpeningOfTheBusiestSchedule(b *testing.B) {
 	s := busiest(b)
 	now := in(b, "2026-10-25 00:30 +0000")
@@ -442,8 +442,8 @@ func BenchmarkNextOpening(b *testing.B) {
 	}
 }
 
-// Who writes "always" as a window that begins each minute is told when a freeze ends all the same.
-func TestTheEndOfAFreezeIsForetoldHoweverOftenAnAllowWindowBegins(t *testing.T) {
+// Some users write "always" as a window that begins each minute. They still learn when a freeze ends.
+func TestTheEndOfAFreezeIsFoundHoweverOftenAnAllowWindowBegins(t *testing.T) {
 	s := parse(t, allow("* * * * *", "1h", ""), deny("0 0 24 12 *", "72h", ""))
 	now, want := in(t, "2025-12-24 08:00 +0000"), in(t, "2025-12-27 00:00 +0000")
 	if got := s.NextOpening(now); !got.Found || !got.At.Equal(want) {
@@ -451,7 +451,7 @@ func TestTheEndOfAFreezeIsForetoldHoweverOftenAnAllowWindowBegins(t *testing.T) 
 	}
 }
 
-func TestTheEndOfAFreezeIsForetoldHoweverOftenAnotherDenyWindowEnds(t *testing.T) {
+func TestTheEndOfAFreezeIsFoundHoweverOftenAnotherDenyWindowEnds(t *testing.T) {
 	s := parse(t, deny("*/10 * * * *", "2m", ""), deny("0 0 20 12 *", "384h", ""))
 	now, want := in(t, "2025-12-20 08:00 +0000"), in(t, "2026-01-05 00:02 +0000")
 	if got := s.NextOpening(now); !got.Found || !got.At.Equal(want) {

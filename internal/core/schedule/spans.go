@@ -5,20 +5,20 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// Span is a time from an instant up to, and without, another.
+// Span is the half-open interval [From, To).
 type Span struct {
 	From, To time.Time
 }
 
-// NextClosing finds the first instant after now at which a schedule that is open is not, false if there is none until the
-// given end.
+// NextClosing finds when an open schedule closes. It returns false if the schedule stays open until end.
 func (s Schedule) NextClosing(now, end time.Time) (time.Time, bool) {
 	return s.closing(now, end, math.MaxInt)
 }
 
-// closing is NextClosing with a bound on the turns that are looked at.
+// closing is NextClosing with a bound on the number of window edges it checks.
 func (s Schedule) closing(now, end time.Time, turns int) (time.Time, bool) {
 	at := now
 	for range turns {
@@ -34,16 +34,16 @@ func (s Schedule) closing(now, end time.Time, turns int) (time.Time, bool) {
 	return end, false
 }
 
-// maxTurns bounds how many turns of an opening are looked at for its end.
+// maxTurns bounds the search for the end of an opening.
 const maxTurns = 2000
 
-// Upcoming lists the next openings that begin after an instant, at most so many. It ends with one that does not close within the
-// horizon, or whose end takes too long to find: its To is the zero time.
+// Upcoming lists up to most openings that begin after an instant. If the search finds no end of an opening, that opening has
+// a zero To and ends the list.
 func (s Schedule) Upcoming(after time.Time, most int) []Span {
 	var spans []Span
 	at := after
 	if s.Open(at) {
-		closing, closes := s.closing(at, at.Add(horizon), maxTurns)
+		closing, closes := s.closing(at, at.Add(Horizon), maxTurns)
 		if !closes {
 			return nil
 		}
@@ -55,7 +55,7 @@ func (s Schedule) Upcoming(after time.Time, most int) []Span {
 			break
 		}
 		span := Span{From: opening.At}
-		closing, closes := s.closing(opening.At, opening.At.Add(horizon), maxTurns)
+		closing, closes := s.closing(opening.At, opening.At.Add(Horizon), maxTurns)
 		if !closes {
 			return append(spans, span)
 		}
@@ -74,9 +74,7 @@ func (s Schedule) nextTurn(after time.Time) time.Time {
 		if w.kind == v1alpha1.WindowDeny {
 			edge = w.nextStart(after)
 		}
-		if !edge.IsZero() && (next.IsZero() || edge.Before(next)) {
-			next = edge
-		}
+		next = instant.Earliest(next, edge)
 	}
 	return next
 }
@@ -84,8 +82,8 @@ func (s Schedule) nextTurn(after time.Time) time.Time {
 // maxSpans bounds how many spans of one schedule are listed.
 const maxSpans = 5000
 
-// Openings lists when the schedule is open between two instants, in order, and whether that is all: a schedule that opens
-// and closes every minute has too many to list.
+// Openings lists when the schedule is open between two instants, and reports whether the list is complete. A schedule that
+// opens every minute has too many openings to list.
 func (s Schedule) Openings(from, to time.Time) (spans []Span, all bool) {
 	at := from
 	for range maxSpans {
@@ -107,8 +105,7 @@ func (s Schedule) Openings(from, to time.Time) (spans []Span, all bool) {
 	return spans, false
 }
 
-// Active lists when the window is active between two instants. Spans
-// that meet are one.
+// Active lists when the window is active between two instants. It merges spans that touch.
 func (w Window) Active(from, to time.Time) []Span {
 	var spans []Span
 	start := w.nextStart(from.Add(-w.duration))
@@ -116,13 +113,7 @@ func (w Window) Active(from, to time.Time) []Span {
 		if start.IsZero() || !start.Before(to) {
 			break
 		}
-		span := Span{From: start, To: start.Add(w.duration)}
-		if span.From.Before(from) {
-			span.From = from
-		}
-		if span.To.After(to) {
-			span.To = to
-		}
+		span := Span{From: instant.Latest(start, from), To: instant.Earliest(start.Add(w.duration), to)}
 		if last := len(spans) - 1; last >= 0 && !span.From.After(spans[last].To) {
 			spans[last].To = span.To
 		} else {

@@ -110,7 +110,7 @@ func TestUpcoming(t *testing.T) {
 	}{
 		"always open": {nil, "2025-10-01 00:00 +0000", nil},
 		"never":       {[]v1alpha1.Window{deny("0 0 * * *", "24h", "")}, "2025-10-01 00:00 +0000", nil},
-		"day of the month or of the week (C069)": {
+		"day of the month or of the week": {
 			[]v1alpha1.Window{allow("0 2 1 * 1", "1h", "")}, "2025-09-30 00:00 +0000",
 			[][2]string{
 				{"2025-10-01 02:00 +0000", "2025-10-01 03:00 +0000"}, {"2025-10-06 02:00 +0000", "2025-10-06 03:00 +0000"},

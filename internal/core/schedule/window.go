@@ -1,5 +1,4 @@
-// Package schedule evaluates the windows of a policy: open(t) and the next opening, the first stage of the gate in §7 of
-// the model.
+// Package schedule evaluates the windows of a policy: whether they are open, and when they open next.
 //
 // A window begins whenever its cron expression matches on the wall clock of its time zone and lasts its duration in
 // elapsed time, also across midnight and across a change of the clocks. A start that a zone skips happens when the
@@ -61,7 +60,7 @@ func parseWindow(window v1alpha1.Window, path *field.Path) (Window, field.ErrorL
 func parseCron(expression string) (cron.Schedule, error) {
 	switch {
 	case strings.Contains(expression, "TZ="):
-		return nil, fmt.Errorf("a time zone does not belong into the expression; write it into the field timeZone")
+		return nil, fmt.Errorf("a time zone does not belong in the expression; write it in the field timeZone")
 	case strings.HasPrefix(strings.TrimSpace(expression), "@"):
 		return nil, fmt.Errorf("descriptors are not supported; write the five fields minute, hour, day of month, month, day of week")
 	case len(strings.Fields(expression)) != cronFields:
@@ -75,8 +74,7 @@ func parseCron(expression string) (cron.Schedule, error) {
 	return schedule, nil
 }
 
-// zones remembers the zones that were loaded, by their names: policies are parsed for every decision, and the database of
-// zones is a directory of files. It is as constant as they are.
+// zones caches time zones by name. Policies are parsed for every decision, and loading a zone reads a file.
 var zones sync.Map
 
 func parseZone(name string) (*time.Location, error) {
@@ -84,26 +82,26 @@ func parseZone(name string) (*time.Location, error) {
 		return time.UTC, nil
 	}
 	if strings.EqualFold(name, "Local") {
-		return nil, fmt.Errorf("the zone of the process is no zone; name one, such as Europe/Berlin or UTC")
+		return nil, fmt.Errorf("depends on where KICK runs; name a time zone, such as Europe/Berlin or UTC")
 	}
 	if zone, loaded := zones.Load(name); loaded {
 		return zone.(*time.Location), nil
 	}
 	zone, err := time.LoadLocation(name)
 	if err != nil {
-		return nil, fmt.Errorf("is no known time zone; name one of the IANA database, such as Europe/Berlin or UTC")
+		return nil, fmt.Errorf("is not a known time zone; name one from the IANA database, such as Europe/Berlin or UTC")
 	}
 	zones.Store(name, zone)
 	return zone, nil
 }
 
-// neverFires tells whether no date matches the expression, such as the 30th of February.
+// neverFires reports whether no date matches the expression, such as the 30th of February.
 func (w Window) neverFires() bool { return w.starts.Next(epoch).IsZero() }
 
 // epoch is some date to look for starts from.
 var epoch = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// activeAt tells whether the window is active: it began no later than at, and less than its duration before.
+// activeAt reports whether the window is active: it began no later than at, and less than its duration before.
 func (w Window) activeAt(at time.Time) bool {
 	start := w.nextStart(at.Add(-w.duration))
 	return !start.IsZero() && !start.After(at)
@@ -118,8 +116,8 @@ func (w Window) nextEnd(after time.Time) time.Time {
 	return start.Add(w.duration)
 }
 
-// activeUntil is an instant until which a window that is active at the given one goes on being so. Where it begins anew all the time that
-// is a good deal later than its next end.
+// activeUntil returns an instant up to which an active window certainly stays active. If its starts overlap, that is much
+// later than nextEnd, which saves steps.
 func (w Window) activeUntil(at time.Time) time.Time {
 	if start := w.nextStart(at.Add(-w.duration / 2)); !start.IsZero() && !start.After(at) {
 		return start.Add(w.duration)

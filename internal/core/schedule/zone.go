@@ -4,7 +4,7 @@ import "time"
 
 // span is a stretch of time in which the clocks of a zone are not changed.
 type span struct {
-	// offset is what the clocks are ahead of UTC.
+	// offset is how far the zone is ahead of UTC.
 	offset time.Duration
 	// end is the instant of the next change, the zero time if there is none.
 	end time.Time

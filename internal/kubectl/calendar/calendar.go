@@ -2,12 +2,14 @@
 package calendar
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/schedule"
 	"github.com/kick-dev/kick/internal/kubectl/picture"
@@ -21,22 +23,22 @@ type Calendar struct {
 	// Days begin at midnight in the zone of the calendar.
 	Days []Day
 	Zone *time.Location
-	// Openings are when it is open, from the first midnight to the last.
+	// Openings are the times at which the policy is open, from the first midnight to the last.
 	Openings []schedule.Span
-	// All is false where there are too many openings to list.
+	// All is false if there are too many openings to list.
 	All bool
-	// Windows in the words of the policy.
+	// Windows describes each window of the policy.
 	Windows []string
-	// Notes say what else matters: a policy that is suspended, a schedule that cannot be read.
+	// Notes mention special cases, such as a suspended policy or an invalid schedule.
 	Notes []string
 }
 
 // Day is a day of the calendar, whatever its length.
 type Day struct {
 	From, To time.Time
-	// Turns is true where the clocks change on that day.
+	// Turns is true if the clocks change on that day.
 	Turns bool
-	// Open are the openings of the day, on its own clock: minutes since midnight, as clocks show them.
+	// Open holds the openings of the day, in wall-clock minutes since midnight.
 	Open []Bar
 }
 
@@ -48,10 +50,9 @@ type Bar struct {
 
 const minutesPerDay = 24 * 60
 
-// Of makes the calendar of a policy for some days from the one of now on. Without a zone it is that of the windows, if they
-// agree, and UTC otherwise.
+// Of makes the calendar of a policy, starting today. A nil zone means the zone of the windows if they share one, and UTC otherwise.
 func Of(of *v1alpha1.KickPolicy, now time.Time, days int, zone *time.Location) Calendar {
-	parsed, faults := policy.Parse(of)
+	parsed, _ := policy.Parse(of)
 	if zone == nil {
 		zone = zoneOf(parsed.Schedule)
 	}
@@ -59,7 +60,7 @@ func Of(of *v1alpha1.KickPolicy, now time.Time, days int, zone *time.Location) C
 	year, month, day := now.In(zone).Date()
 	for i := range days {
 		c.Days = append(c.Days, Day{
-			From: begin(year, month, day+i, zone), To: begin(year, month, day+i+1, zone),
+			From: startOfDay(year, month, day+i, zone), To: startOfDay(year, month, day+i+1, zone),
 		})
 	}
 	c.Openings, c.All = parsed.Schedule.Openings(c.Days[0].From, c.Days[days-1].To)
@@ -69,12 +70,12 @@ func Of(of *v1alpha1.KickPolicy, now time.Time, days int, zone *time.Location) C
 	for _, w := range of.Spec.Schedule.Windows {
 		c.Windows = append(c.Windows, windowText(w))
 	}
-	c.Notes = notes(of, parsed, c, len(faults) > 0)
+	c.Notes = notes(of, parsed, c)
 	return c
 }
 
-// begin is the first instant of a day. Where the clocks go forward at midnight, time.Date may return one of the day before.
-func begin(year int, month time.Month, day int, zone *time.Location) time.Time {
+// startOfDay is the first instant of a day. Where the clocks go forward at midnight, time.Date may return an instant of the previous day.
+func startOfDay(year int, month time.Month, day int, zone *time.Location) time.Time {
 	at := time.Date(year, month, day, 0, 0, 0, 0, zone)
 	if _, turn := at.ZoneBounds(); at.Hour() > 12 {
 		return turn
@@ -94,17 +95,13 @@ func zoneOf(s schedule.Schedule) *time.Location {
 }
 
 func windowText(w v1alpha1.Window) string {
-	zone := w.TimeZone
-	if zone == "" {
-		zone = "UTC"
-	}
-	return fmt.Sprintf("%s from %q for %s (%s)", w.Kind, w.Cron, w.Duration, zone)
+	return fmt.Sprintf("%s from %q for %s (%s)", w.Kind, w.Cron, w.Duration, cmp.Or(w.TimeZone, "UTC"))
 }
 
-func notes(of *v1alpha1.KickPolicy, parsed policy.Policy, c Calendar, faulty bool) []string {
+func notes(of *v1alpha1.KickPolicy, parsed policy.Policy, c Calendar) []string {
 	var notes []string
 	switch {
-	case faulty && parsed.Schedule.Invalid():
+	case parsed.Schedule.Invalid():
 		notes = append(notes, "the schedule cannot be read, so it is never open; the policy's status says why")
 	case len(of.Spec.Schedule.Windows) == 0:
 		notes = append(notes, "it has no windows, so it is always open")
@@ -123,17 +120,17 @@ func notes(of *v1alpha1.KickPolicy, parsed policy.Policy, c Calendar, faulty boo
 	return notes
 }
 
-// fill cuts the openings to the day and reads them off its clock. An opening across a change of the clocks is cut there.
+// fill clips the openings to the day and converts them to wall-clock minutes.
 func (d *Day) fill(openings []schedule.Span, zone *time.Location) {
 	_, before := d.From.Zone()
 	_, after := d.To.Add(-time.Nanosecond).Zone()
 	d.Turns = before != after
 	for _, span := range openings {
-		from, to := later(span.From, d.From), earlier(span.To, d.To)
+		from, to := instant.Latest(span.From, d.From), instant.Earliest(span.To, d.To)
 		if !from.Before(to) {
 			continue
 		}
-		for _, part := range even(from.In(zone), to.In(zone)) {
+		for _, part := range splitAtClockChanges(from.In(zone), to.In(zone)) {
 			bar := Bar{From: minuteOf(part.From), To: minuteOf(part.To), Span: span}
 			if bar.To <= bar.From {
 				bar.To = minutesPerDay // It ends at midnight.
@@ -143,17 +140,16 @@ func (d *Day) fill(openings []schedule.Span, zone *time.Location) {
 	}
 }
 
-// even cuts a time at changes of the clocks, to the minute.
-func even(from, to time.Time) []schedule.Span {
+// splitAtClockChanges splits an interval where the clocks change, to the minute.
+func splitAtClockChanges(from, to time.Time) []schedule.Span {
 	var parts []schedule.Span
 	start := from
 	for at := from; at.Before(to); at = at.Add(time.Minute) {
-		next := earlier(at.Add(time.Minute), to)
+		next := instant.Earliest(at.Add(time.Minute), to)
 		_, here := at.Zone()
 		_, there := next.Zone()
 		if here != there {
-			_, offset := at.Zone()
-			last := next.In(time.FixedZone("", offset)) // The end as the old clock shows it.
+			last := next.In(time.FixedZone("", here)) // The end as the old clock shows it.
 			parts = append(parts, schedule.Span{From: start, To: last})
 			start = next
 		}
@@ -165,20 +161,6 @@ func even(from, to time.Time) []schedule.Span {
 }
 
 func minuteOf(at time.Time) int { return at.Hour()*60 + at.Minute() }
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
-}
 
 const (
 	dayFormat  = "Mon 2006-01-02"

@@ -34,7 +34,7 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 	in := explain.Input{
 		Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web", Now: at(600),
 		Settings:  request.Settings{TTL: time.Hour, RolloutDeadline: 15 * time.Minute},
-		Standings: map[deps.Source]explain.Standed{},
+		Standings: map[deps.Source]explain.SourceState{},
 	}
 	in.References = []deps.Reference{
 		{Source: config, Whole: true, Readers: []deps.Reader{{Container: "app", Channel: deps.Volume}}},
@@ -127,23 +127,23 @@ var situations = map[string]struct {
 	}), explain.ActionNothing, "the revision"},
 	"old-files": {situation(func(in *explain.Input) {
 		in.Facts.Changes[config], in.Facts.Evidence.Pods = at(31), in.Facts.Evidence.Pods[1:]
-	}, asked), explain.ActionRestart, "maybe on the files of before"},
+	}, asked), explain.ActionRestart, "maybe with the old files"},
 	"not-managed": {situation(manage()), explain.ActionNothing, "none selects the workload"},
 	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), asked), explain.ActionWait, "a (suspended)"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {
 		in.Facts.Evidence.Pods = in.Facts.Evidence.Pods[1:]
 		in.Facts.Unread = []string{"the ConfigMap settings"}
-		in.Standings[config] = explain.Standed{Standing: explain.Unread, Detail: "written since KICK last read it"}
+		in.Standings[config] = explain.SourceState{Standing: explain.Unread, Detail: "written since KICK last read it"}
 	}, asked), explain.ActionWait, "KICK is about to read the ConfigMap settings"},
 	"missing-and-unread": {situation(func(in *explain.Input) {
 		in.Facts.Missing, in.Facts.Unread = []string{"the key password of the Secret db"}, []string{"the Secret db"}
-		in.Standings[db] = explain.Standed{Standing: explain.Unread, Detail: "written since KICK last read it"}
+		in.Standings[db] = explain.SourceState{Standing: explain.Unread, Detail: "written since KICK last read it"}
 	}, asked), explain.ActionWait, "KICK is about to read the Secret db"},
 	"fresh-and-unobserved": {situation(func(in *explain.Input) {
 		in.Facts.Evidence.Pods = in.Facts.Evidence.Pods[1:]
 		delete(in.Facts.Changes, config)
 		in.Facts.Unobserved = true
-		in.Standings[config] = explain.Standed{Standing: explain.Unobserved, Detail: "KICK has yet to read it for the first time"}
+		in.Standings[config] = explain.SourceState{Standing: explain.Unobserved, Detail: "KICK has yet to read it for the first time"}
 	}, asked), explain.ActionWait, "KICK has yet to read the ConfigMap settings for the first time"},
 	"dry-run":      {situation(manage(v1alpha1.KickPolicySpec{DryRun: true}), asked), explain.ActionWait, "DryRun"},
 	"two-policies": {situation(manage(nights(), gentle()), asked), explain.ActionWait, "a, b"},
@@ -151,7 +151,7 @@ var situations = map[string]struct {
 		in.Facts.Missing = []string{"the Secret tls"}
 		tls := deps.Source{Kind: v1alpha1.Secret, Name: "tls"}
 		in.References = append(in.References, deps.Reference{Source: tls, Required: true, Readers: []deps.Reader{{}}})
-		in.Standings[tls] = explain.Standed{Standing: explain.Missing, Detail: "does not exist, and new Pods do not start without it"}
+		in.Standings[tls] = explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and new Pods do not start without it"}
 	}, asked), explain.ActionWait, "MissingSource"},
 	"rolling-out": {situation(func(in *explain.Input) {
 		in.Facts.Evidence.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}
@@ -184,17 +184,17 @@ var situations = map[string]struct {
 	}, asked), explain.ActionRestart, "overridden by anna"},
 	"without-the-ledger": {situation(func(in *explain.Input) {
 		in.Facts.Changes, in.Facts.Unobserved, in.Blind = freshness.Changes{}, true, true
-		in.Standings[db] = explain.Standed{Standing: explain.Unseen, Detail: "when it changed is in the ledger"}
+		in.Standings[db] = explain.SourceState{Standing: explain.Unseen, Detail: "when it changed is in the ledger"}
 		in.Unseen = []string{"the ledger, which knows when sources changed: you may not list kickledgers in namespace kick-system"}
 	}), explain.ActionUnknown, "Not seen"},
 	"without-the-sources": {situation(func(in *explain.Input) {
 		in.Guessed = true
-		in.Standings[db] = explain.Standed{Standing: explain.Counts, Detail: "you may not read its metadata; the time is KICK's"}
-	}, asked), explain.ActionUnknown, "cannot be seen"},
+		in.Standings[db] = explain.SourceState{Standing: explain.Counts, Detail: "you may not read its metadata; the time is KICK's"}
+	}, asked), explain.ActionUnknown, "you may not check"},
 	"without-the-pods": {situation(func(in *explain.Input) {
 		in.Facts.Evidence.PodsRead, in.Facts.Evidence.Pods = false, nil
 		in.Unseen = []string{"what runs under the workload: pods is forbidden"}
-	}, asked), explain.ActionUnknown, "cannot be told"},
+	}, asked), explain.ActionUnknown, "the decision depends on"},
 }
 
 func TestReportsAsText(t *testing.T) {
@@ -213,7 +213,7 @@ func TestReportsAsText(t *testing.T) {
 	}
 }
 
-// What is shown is what the core decides, and a stale workload is never shown as fresh or the other way round.
+// The report follows the core, and never confuses stale and fresh workloads.
 func TestReportsSayWhatTheCoreDecides(t *testing.T) {
 	for name, tc := range situations {
 		if tc.in.Request == nil || tc.action == explain.ActionUnknown {

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/schedule"
 )
 
 func linksOf(in Input, explanation request.Explanation) []Link {
@@ -22,15 +24,15 @@ func linksOf(in Input, explanation request.Explanation) []Link {
 				link.OpensAt = answer.Block.RecheckAt.UTC().Format(time.RFC3339)
 			}
 		} else {
-			link.Detail = allowing(answer.Name, in, explanation.Asked)
+			link.Detail = whyOpen(answer.Name, in, explanation.Asked)
 		}
 		links = append(links, link)
 	}
 	return links
 }
 
-// allowing says why a link allows a restart.
-func allowing(name gate.Name, in Input, asked gate.Input) string {
+// whyOpen says why a link allows a restart.
+func whyOpen(name gate.Name, in Input, asked gate.Input) string {
 	switch name {
 	case gate.LinkSuspend:
 		return "a policy that is not suspended selects the workload"
@@ -50,13 +52,13 @@ func allowing(name gate.Name, in Input, asked gate.Input) string {
 		return ownerAllows(in, asked)
 	case gate.LinkQuiet:
 		period, _ := asked.Scope.Quiet()
-		return waited(asked, period, fmt.Sprintf("the last change came %s ago, and %s without one are asked for",
+		return waited(asked, period, fmt.Sprintf("the last change came %s ago, and the quiet period is %s",
 			asked.Now.Sub(asked.Latest).Truncate(time.Second), period))
 	case gate.LinkMinInterval:
 		if asked.Last.At.IsZero() {
 			return waited(asked, asked.Scope.MinInterval(), "no restart came before")
 		}
-		return waited(asked, asked.Scope.MinInterval(), fmt.Sprintf("the last restart was at %s, and the time after it has passed",
+		return waited(asked, asked.Scope.MinInterval(), fmt.Sprintf("the last restart was at %s, and the minimum interval has passed",
 			asked.Last.At.UTC().Format(time.RFC3339)))
 	case gate.LinkConcurrency:
 		return "no limit is reached"
@@ -65,7 +67,7 @@ func allowing(name gate.Name, in Input, asked gate.Input) string {
 	}
 }
 
-// waited says why a link that lets time pass allows a restart: for the reason given, or because there is nothing to wait for.
+// waited says why a timed link allows a restart: its time has passed, or there is nothing to wait for.
 func waited(asked gate.Input, period time.Duration, passed string) string {
 	switch {
 	case period == 0:
@@ -87,10 +89,8 @@ func openSchedule(in Input, asked gate.Input) string {
 		if !p.Schedule.Open(asked.Now) {
 			return "closed, and overridden by " + in.Facts.Manual.RequestedBy // Nothing else opens it.
 		}
-		const horizon = 366 * 24 * time.Hour
-		closing, closes := p.Schedule.NextClosing(asked.Now, asked.Now.Add(horizon))
-		if closes && (until.IsZero() || closing.Before(until)) {
-			until = closing
+		if closing, closes := p.Schedule.NextClosing(asked.Now, asked.Now.Add(schedule.Horizon)); closes {
+			until = instant.Earliest(until, closing)
 		}
 	}
 	switch {

@@ -3,11 +3,10 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
-
-	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
@@ -17,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// Input is what a report is made of. Its facts have to be as complete as they can be: live workload, revision, Pods, room.
+// Input is the material of a report. Its facts should include the live workload, its revision, its Pods and the concurrency limits.
 type Input struct {
 	Namespace string
 	Kind      v1alpha1.WorkloadKind
@@ -29,18 +28,18 @@ type Input struct {
 	Facts   request.Facts
 	// References are the sources that the Pod template consumes.
 	References []deps.Reference
-	// Standings of the sources that do not simply count, with the reason.
-	Standings map[deps.Source]Standed
-	// Unseen is what could not be read.
+	// Standings holds the sources that need an explanation. All others count.
+	Standings map[deps.Source]SourceState
+	// Unseen lists what the plugin could not read.
 	Unseen []string
-	// Blind is true where the change times could not be read at all, so that nothing can be decided.
+	// Blind is true if the change times could not be read at all, so that nothing can be decided.
 	Blind bool
-	// Guessed is true where sources could not be looked at: whether they exist, and whether KICK has read them, is not known.
+	// Guessed is true if the user may not read some source. It is then unknown whether the source exists and KICK has read it.
 	Guessed bool
 }
 
-// Standed is the standing of a source with its reason.
-type Standed struct {
+// SourceState is the standing of a source with its reason.
+type SourceState struct {
 	Standing Standing
 	Detail   string
 }
@@ -49,7 +48,7 @@ type Standed struct {
 func Of(in Input) Report {
 	r := Report{
 		Namespace: in.Namespace, Workload: strings.ToLower(string(in.Kind)) + "/" + in.Name, Now: in.Now, Unseen: in.Unseen,
-		Policies: in.Facts.Scope.Names(), Force: forceOf(in.Facts.Scope),
+		Policies: in.Facts.Scope.Names(), Force: ForceOf(in.Facts.Scope),
 		Rollout: rolloutOf(in.Facts.Evidence.Rollout.Concerning(in.Facts.Evidence.Revision)),
 		Sources: sourcesOf(in),
 	}
@@ -62,7 +61,7 @@ func Of(in Input) Report {
 		r.Request = requestOf(in.Request)
 	}
 	if !in.Facts.Scope.Managed() && in.Request == nil {
-		r.Verdict = Verdict{Undecided, "nobody asks: no policy selects the workload"}
+		r.Verdict = Verdict{Undecided, "not judged: no policy selects the workload"}
 		r.Decision = Decision{Action: ActionNothing, Message: "no KickPolicy of the namespace selects the workload"}
 		return r
 	}
@@ -77,7 +76,8 @@ func Of(in Input) Report {
 	return r
 }
 
-func forceOf(scope policy.Scope) string {
+// ForceOf says whether the policies in scope are Acting, DryRun or Suspended. It is empty for an unmanaged workload.
+func ForceOf(scope policy.Scope) string {
 	switch {
 	case !scope.Managed():
 		return ""
@@ -91,11 +91,8 @@ func forceOf(scope policy.Scope) string {
 }
 
 func requestOf(object *v1alpha1.KickRequest) *Request {
-	shown := &Request{Name: object.Name, Phase: string(cmp.Or(object.Status.Phase, v1alpha1.PhasePending))}
-	if ready := meta.FindStatusCondition(object.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		shown.Reason, shown.Message = ready.Reason, ready.Message
-	}
-	return shown
+	phase, ready := cmp.Or(object.Status.Phase, v1alpha1.PhasePending), object.Status.Ready()
+	return &Request{Name: object.Name, Phase: string(phase), Reason: ready.Reason, Message: ready.Message}
 }
 
 func rolloutOf(state rollout.State) string {
@@ -103,7 +100,7 @@ func rolloutOf(state rollout.State) string {
 	case state.Paused:
 		return "paused"
 	case state.Complete && state.Partial:
-		return "complete, but for Pods that a partition keeps on an older template"
+		return "complete, except for Pods that a partition keeps on an older template"
 	case state.Complete:
 		return "complete"
 	case state.Failed:
@@ -125,12 +122,7 @@ func sourcesOf(in Input) []Source {
 		if at, known := in.Facts.Changes[reference.Source]; known {
 			source.ChangedAt = &at
 		}
-		if keys := in.Facts.Keys[reference.Source]; keys != nil {
-			for key := range keys {
-				source.Keys = append(source.Keys, key)
-			}
-			slices.Sort(source.Keys)
-		}
+		source.Keys = slices.Sorted(maps.Keys(in.Facts.Keys[reference.Source]))
 		sources = append(sources, source)
 	}
 	if manual := in.Facts.Manual; manual != nil {
@@ -149,11 +141,7 @@ func sourcesOf(in Input) []Source {
 func readBy(reference deps.Reference) []string {
 	var readers []string
 	for _, reader := range reference.Readers {
-		name := reader.Container
-		if name == "" {
-			name = "every container"
-		}
-		readers = append(readers, name+" ("+channel(reader.Channel)+")")
+		readers = append(readers, cmp.Or(reader.Container, "every container")+" ("+channel(reader.Channel)+")")
 	}
 	return readers
 }
@@ -193,7 +181,7 @@ func proofText(line freshness.Line) string {
 		if slices.ContainsFunc(line.Readings, func(r freshness.Reading) bool { return !r.Carries && !onOldFiles(line, r) }) {
 			return "not carried: a container that reads it started before the change"
 		}
-		return "not proved: a container that reads it started after the change, and may have found the files of before"
+		return "not proved: a container that reads it started after the change, and may have read the old files"
 	}
 }
 
@@ -205,7 +193,7 @@ func readingLines(line freshness.Line) []string {
 		case reading.Carries:
 			says = "started no earlier than the change"
 		case onOldFiles(line, reading):
-			says = "started after the change, maybe on the files of before"
+			says = "started after the change, maybe with the old files"
 		}
 		text := fmt.Sprintf("Pod %s, container %s (%s): started at %s", reading.Pod, reading.Container, channel(reading.Channel),
 			reading.StartedAt.UTC().Format(time.RFC3339))
@@ -217,7 +205,7 @@ func readingLines(line freshness.Line) []string {
 	return lines
 }
 
-// onOldFiles tells whether a container started after a change on files that may be of before.
+// onOldFiles reports whether a container started after a change but may still have read the old files.
 func onOldFiles(line freshness.Line, reading freshness.Reading) bool {
 	return !reading.Carries && !reading.StartedAt.Before(line.ChangedAt)
 }
@@ -225,9 +213,9 @@ func onOldFiles(line freshness.Line, reading freshness.Reading) bool {
 func verdictOf(in Input, explanation request.Explanation) Verdict {
 	switch {
 	case in.Blind:
-		return Verdict{Undecided, "when the sources changed cannot be seen"}
+		return Verdict{Undecided, "the change times of the sources cannot be read"}
 	case !in.Facts.Scope.Managed():
-		return Verdict{Undecided, "nobody asks: no policy selects the workload any more"}
+		return Verdict{Undecided, "not judged: no policy selects the workload any more"}
 	case !in.Facts.Evidence.PodsRead && explanation.Older:
 		return Verdict{Undecided, "the Pods cannot be seen"}
 	case len(explanation.Evidence) == 0:
@@ -244,7 +232,7 @@ func verdictOf(in Input, explanation request.Explanation) Verdict {
 		return Verdict{Stale, leaving(explanation)}
 	case toRead(in) != "":
 		return Verdict{Undecided, "every change that KICK has read is carried, and " + toRead(in)}
-	case explanation.Asked.Stale: // There may be a restart, although no container runs that is older.
+	case explanation.Asked.Stale: // A restart may follow although no running container is older.
 		return Verdict{Undecided, "no running container lacks a change, but one came after the template of a rollout that is not complete"}
 	default:
 		return Verdict{Fresh, "every running container carries the last change of each source it reads"}
@@ -266,7 +254,7 @@ func leaving(explanation request.Explanation) string {
 
 func decisionOf(in Input, explanation request.Explanation) Decision {
 	if in.Blind {
-		return Decision{Action: ActionUnknown, Message: "this cannot be told without the ledger" + lastWord(in.Request)}
+		return Decision{Action: ActionUnknown, Message: "the decision depends on the ledger" + quoteRequest(in.Request)}
 	}
 	if in.Request == nil {
 		if unneeded, ok := withoutRequest(in); ok {
@@ -275,19 +263,17 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 	}
 	step := explanation.Step
 	if step.Need != request.NeedNothing {
-		return Decision{Action: ActionUnknown, Message: "this cannot be told without what could not be seen" + lastWord(in.Request)}
+		return Decision{Action: ActionUnknown, Message: "the decision depends on objects that could not be read" + quoteRequest(in.Request)}
 	}
-	decision := Decision{Action: ActionWait, Phase: string(step.Status.Phase)}
-	if ready := meta.FindStatusCondition(step.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		decision.Reason, decision.Message = ready.Reason, ready.Message
-	}
+	ready := step.Status.Ready()
+	decision := Decision{Action: ActionWait, Phase: string(step.Status.Phase), Reason: ready.Reason, Message: ready.Message}
 	switch {
 	case step.Stamp != "" && in.Guessed:
-		return Decision{Action: ActionUnknown, Message: "as far as can be seen it is time to restart, but whether every source exists " +
-			"that new Pods need cannot be seen" + lastWord(in.Request)}
+		return Decision{Action: ActionUnknown, Message: "a restart seems due, but you may not check whether every required source exists" +
+			quoteRequest(in.Request)}
 	case step.Stamp != "":
 		decision.Action = ActionRestart
-	case toRead(in) != "" && untilRead(step.Status.Phase, decision.Reason):
+	case toRead(in) != "" && provisional(step.Status.Phase, decision.Reason):
 		return Decision{Action: ActionWait, Message: toRead(in)}
 	case step.Status.Phase.Terminal():
 		decision.Action = ActionNothing
@@ -300,12 +286,12 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 	return decision
 }
 
-// withoutRequest decides about a workload that has no request: whether it needs one.
+// withoutRequest returns the decision for a workload without a request. It returns false if the workload needs a request.
 func withoutRequest(in Input) (Decision, bool) {
 	stale, need := request.Warranted(in.Facts)
 	switch {
 	case need != request.NeedNothing:
-		return Decision{Action: ActionUnknown, Message: "this cannot be told without what could not be seen"}, true
+		return Decision{Action: ActionUnknown, Message: "the decision depends on objects that could not be read"}, true
 	case stale:
 		return Decision{}, false
 	case toRead(in) != "":
@@ -317,18 +303,18 @@ func withoutRequest(in Input) (Decision, bool) {
 	}
 }
 
-// untilRead tells whether a state may not last once more is read: a request may be opened again, or what is missing found.
-func untilRead(phase v1alpha1.Phase, reason string) bool {
+// provisional reports whether reading a source may change this state: the request may reopen, or a missing key may appear.
+func provisional(phase v1alpha1.Phase, reason string) bool {
 	return phase.Terminal() || reason == v1alpha1.ReasonMissingSource
 }
 
-// toRead says what KICK has yet to read before it can decide for good, empty for nothing.
+// toRead names the sources that KICK has to read before its decision is final, empty for none.
 func toRead(in Input) string {
 	if len(in.Facts.Unread) > 0 {
 		return "KICK is about to read " + strings.Join(in.Facts.Unread, ", ")
 	}
 	for _, reference := range in.References {
-		// Where the ledger could not be read this is not known of any source.
+		// Without the ledger, no source has this standing.
 		if in.Standings[reference.Source].Standing == Unobserved {
 			return fmt.Sprintf("KICK has yet to read the %s %s for the first time", reference.Kind, reference.Name)
 		}
@@ -336,13 +322,13 @@ func toRead(in Input) string {
 	return ""
 }
 
-// lastWord is what KICK itself says in the request.
-func lastWord(object *v1alpha1.KickRequest) string {
+// quoteRequest quotes the status of the request.
+func quoteRequest(object *v1alpha1.KickRequest) string {
 	if object == nil {
 		return ""
 	}
 	said := requestOf(object)
-	return fmt.Sprintf("; KICK's own word is %s, %s: %s", said.Phase, said.Reason, said.Message)
+	return fmt.Sprintf("; the request shows %s, %s: %s", said.Phase, said.Reason, said.Message)
 }
 
 func stamp(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.000000Z07:00") }

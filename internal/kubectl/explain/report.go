@@ -1,5 +1,5 @@
-// Package explain puts the decision about one workload into words: what it is based on, what it is, and what could not be
-// seen. It computes nothing that the core decides.
+// Package explain describes the decision for one workload, its evidence, and the facts that could not be read. The core
+// makes the decision.
 package explain
 
 import (
@@ -8,13 +8,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
-// Report is the whole decision about one workload, read-only.
+// Report explains the decision for one workload.
 type Report struct {
 	Namespace string `json:"namespace"`
 	Workload  string `json:"workload"`
 	// Now is the time of the API server at which the decision was made.
 	Now time.Time `json:"now"`
-	// Policies that decide about the workload, by name, and what they are: Acting, DryRun or Suspended.
+	// Policies names the policies that apply. Force says whether they are Acting, DryRun or Suspended.
 	Policies []string `json:"policies,omitempty"`
 	Force    string   `json:"force,omitempty"`
 	Request  *Request `json:"request,omitempty"`
@@ -27,11 +27,11 @@ type Report struct {
 	Verdict      Verdict    `json:"verdict"`
 	Gate         []Link     `json:"gate,omitempty"`
 	Decision     Decision   `json:"decision"`
-	// Unseen is what could not be seen, and what that means for the above.
+	// Unseen lists what the plugin could not read, and how that limits the report.
 	Unseen []string `json:"unseen,omitempty"`
 }
 
-// Request is what is stored of the workload's KickRequest.
+// Request summarizes the stored KickRequest of the workload.
 type Request struct {
 	Name    string `json:"name"`
 	Phase   string `json:"phase"`
@@ -57,17 +57,17 @@ const (
 type Source struct {
 	Name     string   `json:"name"`
 	Standing Standing `json:"standing"`
-	// ChangedAt is when what the workload consumes of it last changed.
+	// ChangedAt is when the consumed content last changed.
 	ChangedAt *time.Time `json:"changedAt,omitempty"`
-	// Keys are those that count, empty for all.
+	// Keys lists the keys that count, empty for all.
 	Keys []string `json:"keys,omitempty"`
-	// ReadBy are the containers, with the way by which they read it.
+	// ReadBy lists the containers that read the source, each with its channel.
 	ReadBy  []string `json:"readBy,omitempty"`
 	Writers string   `json:"writers,omitempty"`
 	Detail  string   `json:"detail,omitempty"`
 }
 
-// Evidence says whether the Pods carry one change, and by what that is known.
+// Evidence says whether the Pods carry one change, and gives the proof.
 type Evidence struct {
 	Source    string          `json:"source"`
 	ChangedAt time.Time       `json:"changedAt"`
@@ -120,6 +120,6 @@ type Decision struct {
 	Phase   string `json:"phase,omitempty"`
 	Reason  string `json:"reason,omitempty"`
 	Message string `json:"message"`
-	// RecheckAt is when it is decided again if nothing happens before.
+	// RecheckAt is when KICK decides again, unless an event comes first.
 	RecheckAt *time.Time `json:"recheckAt,omitempty"`
 }

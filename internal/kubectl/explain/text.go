@@ -22,12 +22,7 @@ func (r Report) WriteText(out io.Writer) error {
 		}
 		row("  Rollout:", r.Rollout)
 	})
-	if len(r.Unseen) > 0 {
-		w.Line("\nNot seen")
-		for _, unseen := range r.Unseen {
-			w.Line("  - %s", unseen)
-		}
-	}
+	w.List("Not seen", r.Unseen)
 	r.writeSources(w)
 	r.writeEvidence(w)
 	w.Line("\nLatest change: %s", latest(r.LatestChange))
@@ -124,7 +119,7 @@ func (r Report) writeGate(w *text.Writer) {
 
 var actions = map[Action]string{
 	ActionNothing: "nothing to do", ActionWait: "wait", ActionRestart: "restart now", ActionFollow: "follow the rollout",
-	ActionUnknown: "cannot be told",
+	ActionUnknown: "unknown",
 }
 
 func (r Report) writeDecision(w *text.Writer) {

@@ -1,5 +1,5 @@
-// Package migrate finds out what Stakater Reloader and Wave restart, and makes the KickPolicies that take their place. What has no
-// equivalent it names.
+// Package migrate finds the workloads that Stakater Reloader and Wave restart, and writes KickPolicies to replace these
+// tools. It also lists the settings that have no equivalent.
 package migrate
 
 import (
@@ -11,12 +11,13 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
 )
 
-// Cluster is what the other tools work in, and how they are set up.
+// Cluster is the input of a migration.
 type Cluster struct {
-	// Workloads are all of their namespaces, so that the policies select no other.
+	// Workloads holds every workload of the namespaces, so that no policy selects one by accident.
 	Workloads []Workload
 	// Sources are the Secrets and ConfigMaps whose metadata may be seen.
 	Sources []Source
@@ -24,22 +25,22 @@ type Cluster struct {
 	Reloaders []Reloader
 	// Namespaces has the labels of the namespaces, as far as they may be seen.
 	Namespaces map[string]labels.Set
-	// Policies are those that exist.
+	// Policies are the existing KickPolicies.
 	Policies []v1alpha1.KickPolicy
 	// Reserved is KICK's own namespace, in which it manages nothing.
 	Reserved string
 }
 
-// Workload is what of a workload matters here. Its kind may be one that KICK does not restart.
+// Workload holds the fields that a migration needs. KICK may not support its kind.
 type Workload struct {
 	Namespace   string
 	Kind        string
 	Name        string
 	Labels      map[string]string
 	Annotations map[string]string
-	// TemplateAnnotations are those of its Pod template.
+	// TemplateAnnotations are the annotations of the Pod template.
 	TemplateAnnotations map[string]string
-	// Consumes are the sources that the Pod template refers to, those of kind SecretProviderClass included.
+	// Consumes are the sources that the Pod template refers to, including SecretProviderClasses.
 	Consumes []deps.Source
 	// Paused is true for a Deployment whose template is not rolled out.
 	Paused bool
@@ -48,14 +49,7 @@ type Workload struct {
 // String is the name as commands take it.
 func (w Workload) String() string { return strings.ToLower(w.Kind) + "/" + w.Name }
 
-func (w Workload) restartable() bool {
-	switch v1alpha1.WorkloadKind(w.Kind) {
-	case v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet:
-		return true
-	default:
-		return false
-	}
-}
+func (w Workload) restartable() bool { return workload.Known(v1alpha1.WorkloadKind(w.Kind)) }
 
 // Source is the metadata of a Secret or ConfigMap.
 type Source struct {
@@ -68,7 +62,7 @@ type Source struct {
 // SecretProviderClass is what volumes of the Secrets Store CSI driver refer to. Reloader can restart for it, and KICK does not.
 const SecretProviderClass v1alpha1.SourceKind = "SecretProviderClass"
 
-// Migration is what there is to do.
+// Migration is the result: a plan for each namespace.
 type Migration struct {
 	// Notes are about Reloader as a whole.
 	Notes []string
@@ -79,9 +73,9 @@ type Migration struct {
 type Plan struct {
 	Namespace string
 	Policies  []Policy
-	// Labels are commands that have to be run for the policies to select what they should.
+	// Labels are the kubectl label commands that the policies depend on.
 	Labels []string
-	// Gaps say what has no equivalent, or works otherwise.
+	// Gaps lists the settings that have no equivalent or work differently.
 	Gaps []string
 }
 
@@ -91,7 +85,7 @@ type Policy struct {
 	Covers []string
 }
 
-// Of makes a plan for each namespace in which there is something to do or to say.
+// Of makes a plan for each namespace that needs a policy or has a gap.
 func Of(c Cluster) Migration {
 	if len(c.Reloaders) == 0 {
 		c.Reloaders = []Reloader{Assumed()}
@@ -138,7 +132,7 @@ func (c Cluster) planOf(name string, all []Workload) Plan {
 	return plan
 }
 
-// gaps are what there is to say of workloads and sources, each text once.
+// gaps groups workloads and sources by remark, so that each remark appears once.
 type gaps struct {
 	texts []string
 	of    map[string][]string

@@ -77,7 +77,7 @@ func written(t *testing.T, c migrate.Cluster) string {
 	return out.String()
 }
 
-// says is what is written, with comments on one line each.
+// says returns the output with each comment on one line.
 func says(written string) string { return strings.ReplaceAll(written, "\n#   ", " ") }
 
 var schema = sync.OnceValues(func() (*shape.Schema, error) { return shape.Of("KickPolicy") })
@@ -123,7 +123,7 @@ func selected(t *testing.T, printed string, workloads []migrate.Workload) []stri
 	return names
 }
 
-func TestWhatIsPrinted(t *testing.T) {
+func TestTheOutputOfAMigration(t *testing.T) {
 	for name, c := range map[string]migrate.Cluster{
 		"nothing": {Workloads: []migrate.Workload{workload("Deployment", "web", nil)}},
 		"all of the namespace": {Workloads: []migrate.Workload{

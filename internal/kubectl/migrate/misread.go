@@ -11,7 +11,7 @@ import (
 // lastReloaded begins the mark that Reloader leaves on a Pod template.
 const lastReloaded = domain + "/last-reloaded-from"
 
-// misread names the annotations on the workload or its Pod template that Reloader does not read as whoever wrote them may have meant.
+// misread lists the annotations of a workload or its Pod template that probably do not have the intended effect on Reloader.
 func (r *Reloader) misread(w Workload) []string {
 	all := map[string]string{}
 	maps.Copy(all, w.TemplateAnnotations)
@@ -36,7 +36,7 @@ func (r *Reloader) misread(w Workload) []string {
 	return complaints
 }
 
-// complaints are what there is to say about the values of the annotations that Reloader knows, empty for nothing.
+// complaints maps each annotation of Reloader to a check of its value. A check returns the empty string for a good value.
 func (r *Reloader) complaints() map[string]func(value string) string {
 	none := func(string) string { return "" }
 	elsewhere := func(string) string { return "it counts on Secrets and ConfigMaps alone" }
@@ -73,5 +73,5 @@ func expressions(value string) string {
 	if len(wrong) == 0 {
 		return ""
 	}
-	return strings.Join(wrong, ", ") + " is no regular expression, and Reloader skips it"
+	return strings.Join(wrong, ", ") + " is not a regular expression, and Reloader skips it"
 }

@@ -71,8 +71,7 @@ func defaults() options {
 	}
 }
 
-// Assumed is the Reloader of which nothing is known: its annotations have their usual names, and whatever it can restart by them it
-// does.
+// Assumed stands in for a Reloader that was not found. It has the default annotation names and every integration enabled.
 func Assumed() Reloader {
 	assumed := Reloader{options: defaults()}
 	assumed.ArgoRollouts, assumed.CSI = true, true
@@ -89,7 +88,7 @@ func Published(namespace, published string) (Reloader, error) {
 	return r, err
 }
 
-// IsReloader tells whether a Deployment runs Reloader, by the name of its image.
+// IsReloader reports whether a Deployment runs Reloader, by the name of its image.
 func IsReloader(deployment *appsv1.Deployment) bool {
 	return slices.ContainsFunc(deployment.Spec.Template.Spec.Containers, func(c corev1.Container) bool {
 		image, _, _ := strings.Cut(path.Base(c.Image), ":")
@@ -107,7 +106,7 @@ func Running(deployment *appsv1.Deployment) (Reloader, error) {
 		for _, variable := range container.Env {
 			switch {
 			case variable.Name != "KUBERNETES_NAMESPACE":
-			case variable.ValueFrom != nil: // The chart has it refer to the namespace of the Pod.
+			case variable.ValueFrom != nil: // Reloader's chart sets it to the namespace of the Pod.
 				r.Only = []string{deployment.Namespace}
 			case variable.Value != "":
 				r.Only = []string{variable.Value}

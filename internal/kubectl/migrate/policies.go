@@ -18,17 +18,17 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// terms are what a policy says beside the workloads it names.
+// terms are the settings that the workloads of one policy share.
 type terms struct {
-	// rest is true where it selects whatever is not left out.
+	// rest is true if the policy selects every workload that is not excluded.
 	rest bool
 	// pause is how long changes are collected.
 	pause time.Duration
-	// sources is the selector of those whose changes count, as text; empty for all.
+	// sources is the dependency selector as text, empty for all sources.
 	sources string
 }
 
-// compare puts the terms that name workloads first, so that those for the rest leave them out.
+// compare sorts the catch-all terms last, so that their policy can exclude the workloads of the others.
 func (t terms) compare(other terms) int {
 	if t.rest != other.rest {
 		if t.rest {
@@ -39,7 +39,7 @@ func (t terms) compare(other terms) int {
 	return cmp.Or(cmp.Compare(t.pause, other.pause), cmp.Compare(t.sources, other.sources))
 }
 
-// cover makes a policy for each group of workloads, and the commands that have to be run before.
+// cover makes a policy for each group of workloads, and the commands to run before applying them.
 func (p place) cover(groups map[terms][]Workload, all []Workload) (made []Policy, commands []string) {
 	selection := selection{namespace: p.name, given: map[string]string{}}
 	for _, agreed := range slices.SortedFunc(maps.Keys(groups), terms.compare) {
@@ -85,7 +85,7 @@ func (t terms) policy(namespace string) *v1alpha1.KickPolicy {
 	return object
 }
 
-// mark tells workloads under these terms from others.
+// mark is the value of ManagedLabel for workloads with these terms.
 func (t terms) mark() string {
 	if t.pause == 0 {
 		return "true"
@@ -93,8 +93,8 @@ func (t terms) mark() string {
 	return "after-" + text.Duration(t.pause)
 }
 
-// nameFor keeps the name of a policy from one that is made already, and from an existing one that is another: to be replaced, it would
-// lose what it selects, or the windows that it has.
+// nameFor finds a free name for a policy. It reuses the name of an existing policy only if the specs are equal, because
+// replacing that policy would lose its selector or windows.
 func nameFor(object *v1alpha1.KickPolicy, made []Policy, existing []v1alpha1.KickPolicy) string {
 	free := object.Name
 	for n := 2; slices.ContainsFunc(made, func(p Policy) bool { return p.Object.Name == free }) ||
@@ -104,7 +104,7 @@ func nameFor(object *v1alpha1.KickPolicy, made []Policy, existing []v1alpha1.Kic
 	return free
 }
 
-// stores tells whether a policy has this spec once the API server has stored it, with all defaults.
+// stores reports whether a policy has this spec once the API server has stored it, with all defaults.
 func stores(object *v1alpha1.KickPolicy, spec v1alpha1.KickPolicySpec) bool {
 	schema, err := shape.Of("KickPolicy")
 	if err != nil {

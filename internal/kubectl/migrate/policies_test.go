@@ -58,7 +58,7 @@ func TestThePoliciesSelectExactlyWhatIsCovered(t *testing.T) {
 	}
 }
 
-func TestWhatIsMadeLaterIsSelectedWhereReloaderRestartsAll(t *testing.T) {
+func TestAutoReloadAllSelectsFutureWorkloads(t *testing.T) {
 	for name, edit := range map[string]func(*migrate.Workload){"labelled": func(*migrate.Workload) {}, "without labels": bare} {
 		printed := written(t, migrate.Cluster{
 			Reloaders: []migrate.Reloader{published(t, `{"autoReloadAll": true}`)},

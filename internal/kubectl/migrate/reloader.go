@@ -12,22 +12,22 @@ import (
 
 // Reloader is an installation of Stakater Reloader.
 type Reloader struct {
-	// Namespace that it runs in, empty for one that is only assumed.
+	// Namespace is where Reloader runs, empty for an assumed installation.
 	Namespace string
 	// Only are the namespaces that it is confined to, nil for all.
 	Only []string
 	options
-	// namespaces and sources are those it watches, as their labels tell.
+	// namespaces and sources select the objects that Reloader watches.
 	namespaces, sources labels.Selector
 }
 
-// SelectsNamespaces tells whether it depends on the labels of a namespace if Reloader works in it.
+// SelectsNamespaces reports whether Reloader chooses namespaces by their labels.
 func (r *Reloader) SelectsNamespaces() bool {
 	return r.Only == nil && r.namespaces != nil && !r.namespaces.Empty()
 }
 
-// leaves says why Reloader leaves a workload alone, whatever its annotations are. It is empty for one that it does not.
-func (r *Reloader) leaves(w Workload, namespace labels.Set, known bool) string {
+// whyIgnored says why Reloader ignores a workload regardless of its annotations, empty if it does not.
+func (r *Reloader) whyIgnored(w Workload, namespace labels.Set, known bool) string {
 	switch {
 	case r.WebhookURL != "":
 		return "calls a webhook in the place of restarts (--webhook-url)"
@@ -46,13 +46,13 @@ func (r *Reloader) leaves(w Workload, namespace labels.Set, known bool) string {
 	}
 }
 
-// watches tells whether Reloader looks at sources of a kind.
+// watches reports whether Reloader looks at sources of a kind.
 func (r *Reloader) watches(kind v1alpha1.SourceKind) bool {
 	return !slices.ContainsFunc(r.IgnoredSources, func(ignored string) bool { return strings.EqualFold(ignored, string(kind)+"s") }) &&
 		(kind != SecretProviderClass || r.CSI)
 }
 
-// notes are what there is to say of the installation as a whole.
+// notes returns remarks on the installation as a whole.
 func (r *Reloader) notes() []string {
 	var notes []string
 	note := func(applies bool, text string) {

@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
 
-// outcome is what has to become of one workload: a policy that selects it, or a text that names it, or both.
+// outcome is the expected result for one workload: a policy that selects it, a remark that names it, or both.
 type outcome struct {
 	covered bool
 	says    string
@@ -63,12 +63,12 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 		"sources are named by an expression": {workload("Deployment", "web", set{secret: "d[a-c]|x", configMap: "set.*"}),
 			outcome{true, ""}},
 		"an expression does not match all of the name": {workload("Deployment", "web", set{secret: "d"}), outcome{false, "the Secret d is named"}},
-		"a name is no expression":                      {workload("Deployment", "web", set{auto: "true", secret: "db["}), outcome{true, `"db[" is no regular expression`}},
+		"a name is no expression":                      {workload("Deployment", "web", set{auto: "true", secret: "db["}), outcome{true, `"db[" is not a regular expression`}},
 		"a source is named and auto is false": {workload("Deployment", "web", set{auto: "false", secret: "db"}, onlySecret),
 			outcome{true, ""}},
 		"what is named is not read": {workload("Deployment", "web", set{secret: "licence"}), outcome{false, "the Secret licence is named"}},
-		"a StatefulSet pauses":      {workload("StatefulSet", "web", set{auto: "true", pause: "5m"}), outcome{true, "counts on a Deployment itself alone"}},
-		"the pause is too short":    {workload("Deployment", "web", set{auto: "true", pause: "-5m"}), outcome{true, `"-5m" is no duration`}},
+		"a StatefulSet pauses":      {workload("StatefulSet", "web", set{auto: "true", pause: "5m"}), outcome{true, "works only on a Deployment"}},
+		"the pause is too short":    {workload("Deployment", "web", set{auto: "true", pause: "-5m"}), outcome{true, `"-5m" is not a duration`}},
 		"the pause is below a second": {workload("Deployment", "web", set{auto: "true", pause: "300ms"}),
 			outcome{true, ""}},
 		"a strategy for Rollouts": {workload("Deployment", "web", set{auto: "true", "reloader.stakater.com/rollout-strategy": "restart"}), outcome{true, ""}},
@@ -84,7 +84,7 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 		"a ConfigMap on the Pod template and a Secret on the workload": {workload("Deployment", "web", set{secret: "db"}, onTemplate(set{configMap: "settings"})),
 			outcome{true, ""}},
 		"a pause on the Pod template": {workload("Deployment", "web", set{auto: "true"}, onTemplate(set{pause: "5m"})),
-			outcome{true, "counts on a Deployment itself alone"}},
+			outcome{true, "works only on a Deployment"}},
 
 		"a Rollout":           {workload("Rollout", "web", set{auto: "true"}), outcome{false, "kubectl argo rollouts restart"}},
 		"a Rollout, template": {workload("Rollout", "web", nil, onTemplate(set{secret: "db"})), outcome{false, "a Rollout it leaves alone"}},

@@ -7,10 +7,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// ManagedLabel is what workloads are given that no label of theirs tells from the others.
+// ManagedLabel is added to workloads that no existing label distinguishes.
 const ManagedLabel = "kick.dev/managed"
 
-// commonKeys are labels by which people tell workloads apart, in this order. The first is there after an earlier migration.
+// commonKeys are the labels to try for a selector, in order. The first comes from an earlier migration.
 var commonKeys = []string{
 	ManagedLabel, "app.kubernetes.io/name", "app", "k8s-app", "app.kubernetes.io/instance", "app.kubernetes.io/component", "name",
 }
@@ -18,17 +18,17 @@ var commonKeys = []string{
 // selection finds selectors that tell the workloads of one namespace apart.
 type selection struct {
 	namespace string
-	// given are the values of ManagedLabel that workloads are to get, and commands give them.
+	// given holds the planned value of ManagedLabel for each workload. commands sets these labels.
 	given    map[string]string
 	commands []string
 }
 
-// only selects the chosen workloads and none of the others. Where no label tells them apart they are given one with the value mark.
+// only selects the chosen workloads and none of the others. If no label distinguishes them, they get ManagedLabel with the value mark.
 func (s *selection) only(mark string, chosen, others []Workload) metav1.LabelSelector {
 	if len(others) == 0 {
 		return metav1.LabelSelector{}
 	}
-	key, values := apart(chosen, others)
+	key, values := distinguishingLabel(chosen, others)
 	if key == "" {
 		key, values = ManagedLabel, s.give(s.unused(mark, others), chosen)
 	}
@@ -38,12 +38,12 @@ func (s *selection) only(mark string, chosen, others []Workload) metav1.LabelSel
 	return requirement(key, metav1.LabelSelectorOpIn, values)
 }
 
-// allBut selects the chosen workloads and whatever comes later, but none of the others.
+// allBut selects the chosen workloads and all future workloads, but none of the others.
 func (s *selection) allBut(others, chosen []Workload) metav1.LabelSelector {
 	if len(others) == 0 {
 		return metav1.LabelSelector{}
 	}
-	key, values := apart(others, chosen)
+	key, values := distinguishingLabel(others, chosen)
 	if key == "" {
 		key, values = ManagedLabel, s.give(s.unused("false", chosen), others)
 	}
@@ -54,8 +54,8 @@ func requirement(key string, operator metav1.LabelSelectorOperator, values []str
 	return metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: key, Operator: operator, Values: values}}}
 }
 
-// apart finds a label that all of the workloads have, with values that none of the others has.
-func apart(workloads, others []Workload) (key string, values []string) {
+// distinguishingLabel finds a label that all of the workloads have, with values that none of the others has.
+func distinguishingLabel(workloads, others []Workload) (key string, values []string) {
 	for _, key := range commonKeys {
 		if values := valuesOf(key, workloads); len(values) > 0 && !slices.ContainsFunc(others, func(w Workload) bool {
 			value, labelled := w.Labels[key]
@@ -67,7 +67,7 @@ func apart(workloads, others []Workload) (key string, values []string) {
 	return "", nil
 }
 
-// valuesOf a label, none if some workload does not have it.
+// valuesOf returns the values of a label, nil if some workload lacks it.
 func valuesOf(key string, workloads []Workload) []string {
 	var values []string
 	for _, w := range workloads {
@@ -81,7 +81,7 @@ func valuesOf(key string, workloads []Workload) []string {
 	return slices.Compact(values)
 }
 
-// unused makes a value of ManagedLabel that none of the workloads has or is to get.
+// unused returns a value of ManagedLabel that none of the workloads has or will get.
 func (s *selection) unused(mark string, workloads []Workload) string {
 	value := mark
 	for n := 2; slices.ContainsFunc(workloads, func(w Workload) bool {
@@ -92,7 +92,7 @@ func (s *selection) unused(mark string, workloads []Workload) string {
 	return value
 }
 
-// give has the workloads labelled, unless they are already to be, and returns the values that they will have.
+// give plans ManagedLabel for the workloads that have no planned value yet, and returns the values of all of them.
 func (s *selection) give(mark string, workloads []Workload) []string {
 	var values []string
 	for _, w := range workloads {

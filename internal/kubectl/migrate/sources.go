@@ -30,15 +30,15 @@ func Consumed(spec *corev1.PodSpec) []deps.Source {
 	return consumed
 }
 
-// skips tells whether neither Reloader nor KICK, once the commands are run, restarts anything for a source.
+// skips reports whether Reloader ignores a source. After the migration KICK ignores it too.
 func (r *Reloader) skips(kind v1alpha1.SourceKind, seen Source, known bool) bool {
 	selected := r.sources == nil || r.sources.Matches(labels.Set(seen.Labels))
 	return !r.watches(kind) || known && (seen.Annotations[r.Ignore] == "true" || !selected)
 }
 
-// beyond are the sources that a name in an annotation stands for and the Pod template does not refer to. A name that stands for none
-// that can be seen is returned itself.
-func (p place) beyond(w Workload, r *Reloader, kind v1alpha1.SourceKind, name pattern) []string {
+// unconsumed lists the sources that an annotation names but the Pod template does not consume. If no visible source matches, it
+// returns the pattern itself.
+func (p place) unconsumed(w Workload, r *Reloader, kind v1alpha1.SourceKind, name pattern) []string {
 	found := slices.ContainsFunc(w.Consumes, func(s deps.Source) bool { return s.Kind == kind && name.MatchString(s.Name) })
 	var names []string
 	for source, seen := range p.sources {
@@ -56,14 +56,15 @@ func (p place) beyond(w Workload, r *Reloader, kind v1alpha1.SourceKind, name pa
 	return names
 }
 
-// operatorsOf selectors in text, as policies write them.
+// operatorsOf maps parsed operators to the operators of a LabelSelector.
 var operatorsOf = map[operators.Operator]metav1.LabelSelectorOperator{
 	operators.Equals: metav1.LabelSelectorOpIn, operators.DoubleEquals: metav1.LabelSelectorOpIn, operators.In: metav1.LabelSelectorOpIn,
 	operators.NotEquals: metav1.LabelSelectorOpNotIn, operators.NotIn: metav1.LabelSelectorOpNotIn,
 	operators.Exists: metav1.LabelSelectorOpExists, operators.DoesNotExist: metav1.LabelSelectorOpDoesNotExist,
 }
 
-// labelSelector writes a selector as policies do, nil for one that selects everything. It reports false where they cannot.
+// labelSelector converts a parsed selector, returning nil if it selects everything. It returns false for an operator that a
+// LabelSelector lacks.
 func labelSelector(selector labels.Selector) (*metav1.LabelSelector, bool) {
 	if selector == nil || selector.Empty() {
 		return nil, true
@@ -90,8 +91,8 @@ func (r *Reloader) sourceSelector() string {
 	return r.sources.String()
 }
 
-// leaveOut are the commands that keep KICK from the sources that Reloader ignores. Where a workload reads one for which the tool that
-// restarts it does not ignore it, KICK has to go on with that source.
+// leaveOut returns the commands that make KICK ignore the sources that Reloader ignores. It skips a source for which another
+// tool still restarts a workload.
 func (p place) leaveOut(covered []verdict, said *gaps) []string {
 	var commands []string
 	for _, kind := range []v1alpha1.SourceKind{v1alpha1.ConfigMap, v1alpha1.Secret} {

@@ -16,9 +16,9 @@ import (
 type trigger struct {
 	// named are the sources that the annotations name, whether the Pod template refers to them or not.
 	named []pattern
-	// auto is true for all that the Pod template refers to, and search for those of them that are marked.
+	// auto covers all consumed sources. search covers the consumed sources that have the match annotation.
 	auto, search bool
-	// unasked is true for all that it refers to, without an annotation that says so.
+	// unasked covers all consumed sources because of --auto-reload-all.
 	unasked bool
 	// excluded are left out.
 	excluded []string
@@ -54,7 +54,7 @@ func (r *Reloader) names() map[v1alpha1.SourceKind]names {
 	}
 }
 
-// trigger reads the annotations of the workload or, if it has none that switches Reloader on or off, those of its Pod template.
+// trigger reads the annotations of the workload. If none of them switches Reloader on or off, it reads the Pod template instead.
 func (r *Reloader) trigger(w Workload, names names) trigger {
 	from := w.Annotations
 	if !slices.ContainsFunc([]string{names.reload, names.auto, r.Auto, r.Search}, func(name string) bool { return has(from, name) }) {
@@ -66,7 +66,7 @@ func (r *Reloader) trigger(w Workload, names names) trigger {
 	}
 	return trigger{
 		named:    patterns(from[names.reload]),
-		auto:     yes(from[r.Auto]) || yes(from[names.auto]),
+		auto:     isTrue(from[r.Auto]) || isTrue(from[names.auto]),
 		search:   from[r.Search] == "true",
 		unasked:  r.AutoReloadAll && from[r.Auto] == "" && from[names.auto] == "",
 		excluded: split(excluded),
@@ -78,13 +78,13 @@ func has(annotations map[string]string, name string) bool {
 	return ok
 }
 
-// yes reads a boolean as Reloader does.
-func yes(value string) bool {
+// isTrue reads a boolean as Reloader does.
+func isTrue(value string) bool {
 	parsed, err := strconv.ParseBool(value)
 	return err == nil && parsed
 }
 
-// patterns reads a list of names. Those that are no regular expressions Reloader skips.
+// patterns parses a list of names. Like Reloader, it skips invalid regular expressions.
 func patterns(list string) []pattern {
 	var found []pattern
 	for _, name := range split(list) {
@@ -107,7 +107,7 @@ func split(list string) []string {
 	return names
 }
 
-// asked tells whether an annotation asks for restarts.
+// asked reports whether an annotation asks for restarts.
 func (t triggers) asked() bool {
 	for _, one := range t {
 		if one.auto || one.search || len(one.named) > 0 {
@@ -117,8 +117,8 @@ func (t triggers) asked() bool {
 	return false
 }
 
-// whatever tells whether Reloader restarts for every Secret or ConfigMap that the Pod template may come to refer to.
-func (t triggers) whatever() bool {
+// coversFutureSources reports whether Reloader also restarts for sources that the Pod template consumes in the future.
+func (t triggers) coversFutureSources() bool {
 	for kind, one := range t {
 		if kind != SecretProviderClass && (one.auto || one.unasked) {
 			return true
@@ -127,8 +127,8 @@ func (t triggers) whatever() bool {
 	return false
 }
 
-// fires tells whether Reloader restarts the workload when the source changes. A marked source is one to be found by search.
-func (t triggers) fires(source deps.Source, consumed, marked bool) bool {
+// fires reports whether Reloader restarts the workload when a consumed source changes. A marked source has the match annotation.
+func (t triggers) fires(source deps.Source, marked bool) bool {
 	one := t[source.Kind]
 	switch {
 	case slices.Contains(one.excluded, source.Name):
@@ -136,6 +136,6 @@ func (t triggers) fires(source deps.Source, consumed, marked bool) bool {
 	case slices.ContainsFunc(one.named, func(p pattern) bool { return p.MatchString(source.Name) }):
 		return true
 	default:
-		return consumed && (one.auto || one.unasked || one.search && marked)
+		return one.auto || one.unasked || one.search && marked
 	}
 }

@@ -13,16 +13,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// verdict is what becomes of one workload.
+// verdict is the result of the migration for one workload.
 type verdict struct {
-	// covered is true where a policy takes the place of the other tool.
+	// covered is true if a policy takes the place of the other tool.
 	covered bool
 	terms   terms
 	// by is the Reloader that restarts a covered workload, nil for Wave.
 	by *Reloader
 	// reads are the sources that its Pod template refers to.
 	reads []deps.Source
-	// left is true where Reloader leaves the workload alone, whatever its annotations are.
+	// left is true if Reloader ignores the workload regardless of its annotations.
 	left bool
 	gaps []string
 }
@@ -36,7 +36,7 @@ type place struct {
 	name      string
 	reloaders []Reloader
 	labels    labels.Set
-	// labelled is false where the labels may not be seen.
+	// labelled is false if the labels may not be seen.
 	labelled bool
 	sources  map[deps.Source]Source
 	policies []v1alpha1.KickPolicy
@@ -60,14 +60,14 @@ func (c Cluster) namespace(name string) place {
 
 // judge finds out whether one of the other tools restarts the workload.
 func (p place) judge(w Workload) verdict {
-	reloaded := p.reloaded(w, &p.reloaders[0])
+	reloaded := p.judgeReloader(w, &p.reloaders[0])
 	for i := range p.reloaders[1:] {
-		another := p.reloaded(w, &p.reloaders[i+1])
+		another := p.judgeReloader(w, &p.reloaders[i+1])
 		if another.covered && !reloaded.covered || reloaded.left && !another.left {
 			reloaded = another
 		}
 	}
-	outcome := waved(w)
+	outcome := judgeWave(w)
 	if !outcome.covered || reloaded.covered {
 		reloaded.gaps = append(reloaded.gaps, outcome.gaps...)
 		outcome = reloaded
@@ -76,10 +76,10 @@ func (p place) judge(w Workload) verdict {
 	return outcome
 }
 
-// reloaded finds out whether one Reloader restarts the workload.
-func (p place) reloaded(w Workload, r *Reloader) verdict {
+// judgeReloader finds out whether one Reloader restarts the workload.
+func (p place) judgeReloader(w Workload, r *Reloader) verdict {
 	asks := r.triggers(w)
-	if reason := r.leaves(w, p.labels, p.labelled); reason != "" {
+	if reason := r.whyIgnored(w, p.labels, p.labelled); reason != "" {
 		left := verdict{left: true}
 		if asks.asked() {
 			left.gap("it has annotations of Reloader, which %s: nothing restarts it, and no policy selects it", reason)
@@ -94,7 +94,7 @@ func (p place) reloaded(w Workload, r *Reloader) verdict {
 		}
 		return v
 	}
-	v.covered = len(effect.both) > 0 || len(effect.kick) == 0 && asks.whatever()
+	v.covered = len(effect.both) > 0 || len(effect.kick) == 0 && asks.coversFutureSources()
 	if v.covered {
 		v.by, v.terms = r, terms{pause: v.pause(w, r), sources: r.sourceSelector()}
 		v.terms.rest = r.AutoReloadAll && v.terms.pause == 0
@@ -107,7 +107,7 @@ func (p place) reloaded(w Workload, r *Reloader) verdict {
 	return v
 }
 
-// instead is what to do about workloads that KICK does not restart.
+// instead gives advice for the kinds that KICK does not restart.
 var instead = map[string]string{
 	"CronJob": "its next run reads what is new then, and `kubectl create job --from=cronjob/NAME` starts one at once, " +
 		"as Reloader does",
@@ -116,11 +116,12 @@ var instead = map[string]string{
 	"DeploymentConfig": "make it a Deployment, or run `oc rollout latest dc/NAME` after a change",
 }
 
-// effect is what Reloader and KICK restart one workload for.
+// effect lists the sources for which Reloader and KICK restart one workload.
 type effect struct {
-	// both would, kick alone would, or reloader alone, for what the annotations name and the Pod template does not refer to.
+	// both, kick and reloader group the sources by the tool that reacts to them. Only Reloader reacts to a source that an
+	// annotation names and the Pod template does not consume.
 	both, kick, reloader []string
-	// classes are the SecretProviderClasses for which Reloader does.
+	// classes are the SecretProviderClasses that Reloader reacts to.
 	classes []string
 }
 
@@ -128,7 +129,7 @@ func (p place) effect(w Workload, r *Reloader, asks triggers) effect {
 	var e effect
 	for _, source := range w.Consumes {
 		seen, known := p.sources[source]
-		fires := asks.fires(source, true, !known || seen.Annotations[r.Match] == "true")
+		fires := asks.fires(source, !known || seen.Annotations[r.Match] == "true")
 		switch {
 		case source.Kind == SecretProviderClass:
 			if fires {
@@ -143,7 +144,7 @@ func (p place) effect(w Workload, r *Reloader, asks triggers) effect {
 	}
 	for kind, one := range asks {
 		for _, named := range one.named {
-			beyond := p.beyond(w, r, kind, named)
+			beyond := p.unconsumed(w, r, kind, named)
 			if kind == SecretProviderClass {
 				e.classes = append(e.classes, beyond...)
 				continue
@@ -186,12 +187,12 @@ func (v *verdict) pause(w Workload, r *Reloader) time.Duration {
 		return 0
 	}
 	if !paused || w.Kind != "Deployment" {
-		v.gap("%s counts on a Deployment itself alone, so neither Reloader nor the policy makes a pause", r.PausePeriod)
+		v.gap("%s works only on a Deployment's own metadata, so neither Reloader nor the policy pauses", r.PausePeriod)
 		return 0
 	}
 	period, err := time.ParseDuration(value)
 	if err != nil || period <= 0 {
-		v.gap("%s: %q is no duration such as 5m, so the policy makes no pause", r.PausePeriod, value)
+		v.gap("%s: %q is not a duration such as 5m, so the policy does not pause", r.PausePeriod, value)
 		return 0
 	}
 	return max(period, time.Second) // A policy takes no units below the second.

@@ -21,8 +21,8 @@ const (
 	waveStopped    = wave + "scheduling-disabled"
 )
 
-// waved finds out whether Wave restarts the workload.
-func waved(w Workload) verdict {
+// judgeWave finds out whether Wave restarts the workload.
+func judgeWave(w Workload) verdict {
 	var v verdict
 	if !w.restartable() {
 		return v
@@ -54,7 +54,7 @@ func waved(w Workload) verdict {
 	return v
 }
 
-// extra reads the sources that Wave watches beside those that the Pod template refers to.
+// extra reports the sources that Wave watches in addition to the consumed sources.
 func (v *verdict) extra(kind v1alpha1.SourceKind, value string) {
 	for _, name := range split(value) {
 		if v.covered {

@@ -1,5 +1,4 @@
-// Package picture draws in SVG, and wraps drawings into pages of one file. Both are readable in light and dark, by what the
-// viewer prefers, and refer to nothing outside of themselves.
+// Package picture draws SVG images and wraps them in HTML pages. Both are self-contained and follow the viewer's light or dark theme.
 package picture
 
 import (
@@ -9,7 +8,7 @@ import (
 	"strings"
 )
 
-// style is that of drawings and of pages.
+// style applies to drawings and pages.
 const style = `
 :root { --back: #ffffff; --text: #1f2328; --muted: #59636e; --line: #d1d9e0; --plain: #eef1f4; --open: #2da44e; --deny: #cf222e;
   --allow: #54aeff; --change: #8250df; --wait: #d4a72c; --roll: #0969da; --good: #1a7f37; --bad: #cf222e; }
@@ -25,7 +24,7 @@ svg line { stroke: var(--line); stroke-width: 1; } svg line.now { stroke: var(--
 .bad { fill: var(--bad); } .stamp { fill: var(--roll); }
 `
 
-// pageStyle is what pages have beside that.
+// pageStyle applies to pages only.
 const pageStyle = `
 body { margin: 2rem auto; max-width: 76rem; padding: 0 1rem; background: var(--back); color: var(--text);
   font: 15px/1.5 system-ui, -apple-system, "Segoe UI", "DejaVu Sans", sans-serif; }
@@ -42,7 +41,7 @@ type Drawing struct {
 	title         string
 }
 
-// New begins a drawing. A drawing by itself bears its title, at the top; a page bears it above the drawing.
+// New begins a drawing. An SVG file shows the title inside the drawing, and a page shows it above.
 func New(width, height int, title string) *Drawing {
 	return &Drawing{width: width, height: height, title: title}
 }
@@ -97,8 +96,7 @@ func tooltip(tip string) string {
 	return "<title>" + escape(tip) + "</title>"
 }
 
-// Shorten cuts a text in its middle, so that it has at most so many characters: what names of one kind differ in is mostly
-// at their ends.
+// Shorten limits a text to most characters. It cuts the middle, because similar names mostly differ at their ends.
 func Shorten(text string, most int) string {
 	runes := []rune(text)
 	if len(runes) <= most {
@@ -114,7 +112,7 @@ func (d *Drawing) inline(inside string) string {
 		"<title>%s</title>\n%s%s</svg>\n", d.width, d.height, d.width, d.height, escape(d.title), inside, d.body.String())
 }
 
-// titleWidth is what a character of a title takes.
+// titleWidth is the width of one character of a title.
 const titleWidth = 9.5
 
 // WriteSVG writes the drawing as a file of its own.

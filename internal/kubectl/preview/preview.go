@@ -1,7 +1,8 @@
-// Package preview puts into words what a policy would do that is not stored yet.
+// Package preview describes what a policy would do, before it is stored.
 package preview
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -19,19 +20,19 @@ import (
 type Report struct {
 	Namespace string `json:"namespace"`
 	Policy    string `json:"policy"`
-	// Replaces is true where a policy of that name is stored.
+	// Replaces is true if a policy of that name is stored.
 	Replaces bool `json:"replaces"`
 	// Force is Acting, DryRun or Suspended.
 	Force    string   `json:"force"`
 	Warnings []string `json:"warnings,omitempty"`
 	Schedule Schedule `json:"schedule"`
-	// Workloads that the policy would manage, nil where the cluster was not asked.
+	// Workloads that the policy would manage, nil if the cluster was not asked.
 	Workloads []Workload `json:"workloads,omitempty"`
 	// Released are the workloads that the stored policy of that name manages and this one would not.
 	Released []string `json:"released,omitempty"`
-	// Unseen is what could not be seen.
+	// Unseen lists what the plugin could not read.
 	Unseen []string `json:"unseen,omitempty"`
-	// Offline is true where the cluster was not asked.
+	// Offline is true if the cluster was not asked.
 	Offline bool `json:"offline,omitempty"`
 }
 
@@ -58,10 +59,9 @@ type Workload struct {
 
 // ScheduleOf says when a schedule is open.
 func ScheduleOf(s schedule.Schedule, now time.Time) Schedule {
-	const horizon = 366 * 24 * time.Hour
 	shown := Schedule{Windows: len(s.Windows()), Open: s.Open(now)}
 	if shown.Open {
-		if at, closes := s.NextClosing(now, now.Add(horizon)); closes {
+		if at, closes := s.NextClosing(now, now.Add(schedule.Horizon)); closes {
 			shown.Until = &at
 		}
 	} else if opening := s.NextOpening(now); opening.Found {
@@ -94,7 +94,7 @@ func (r Report) WriteText(out io.Writer, now time.Time) error {
 	if r.Offline {
 		return w.Err()
 	}
-	r.writeUnseen(w)
+	w.List("Not seen", r.Unseen)
 	r.writeWorkloads(w)
 	return w.Err()
 }
@@ -111,16 +111,6 @@ func (s Schedule) text(now time.Time) string {
 		return "closed, and does not open within 366 days"
 	default:
 		return fmt.Sprintf("closed now, opens %s (in %s)", s.Until.Format(time.RFC3339), duration.HumanDuration(s.Until.Sub(now)))
-	}
-}
-
-func (r Report) writeUnseen(w *text.Writer) {
-	if len(r.Unseen) == 0 {
-		return
-	}
-	w.Line("\nNot seen")
-	for _, unseen := range r.Unseen {
-		w.Line("  - %s", unseen)
 	}
 }
 
@@ -156,7 +146,7 @@ func (r Report) writeWorkloads(w *text.Writer) {
 	}
 }
 
-// needsRestart tells whether a restart has to bring the content, and not the rollout that goes on.
+// needsRestart reports whether the Pods are stale and no running rollout will refresh them.
 func (w *Workload) needsRestart() bool {
 	return w.Verdict.Outcome == explain.Stale && w.Decision.Action != explain.ActionNothing &&
 		w.Decision.Phase != string(v1alpha1.PhaseWaitingForRollout)
@@ -182,7 +172,7 @@ func sources(list []explain.Source) string {
 	var names []string
 	for _, source := range list {
 		if strings.HasPrefix(source.Name, string(v1alpha1.Manual)) {
-			continue // A restart by hand is no source that a policy covers.
+			continue // A manual restart is not a source of the policy.
 		}
 		switch source.Standing {
 		case explain.Counts, explain.Unread, explain.Unobserved:
@@ -198,8 +188,5 @@ func sources(list []explain.Source) string {
 }
 
 func orNone(names []string) string {
-	if len(names) == 0 {
-		return "-"
-	}
-	return strings.Join(names, ", ")
+	return cmp.Or(strings.Join(names, ", "), "-")
 }

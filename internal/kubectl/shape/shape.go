@@ -1,4 +1,4 @@
-// Package shape defaults and checks objects by KICK's CRDs as the API server does, without one.
+// Package shape applies the defaults and validation of KICK's CRDs, without an API server.
 package shape
 
 import (
@@ -13,6 +13,7 @@ import (
 	structuralschema "k8s.io/apiextensions-apiserver/pkg/apiserver/schema"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/defaulting"
+	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/pruning"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/validation"
 	apivalidation "k8s.io/apimachinery/pkg/api/validation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -63,7 +64,7 @@ func Of(kind string) (*Schema, error) {
 			return parse(&crds[i])
 		}
 	}
-	return nil, fmt.Errorf("%s is no kind of KICK", kind)
+	return nil, fmt.Errorf("%s is not a kind of KICK", kind)
 }
 
 func parse(crd *apiextensionsv1.CustomResourceDefinition) (*Schema, error) {
@@ -90,13 +91,13 @@ func (s *Schema) Check(ctx context.Context, object map[string]any) field.ErrorLi
 	defaulting.Default(object, s.structural)
 	faults := append(metadata(object), validation.ValidateCustomResource(nil, object, s.validator)...)
 	if len(faults) > 0 || s.rules == nil {
-		return faults // Rules are asked about what has the right shape.
+		return faults // CEL rules run only on objects that match the schema.
 	}
 	broken, _ := s.rules.Validate(ctx, nil, s.structural, object, nil, celconfig.RuntimeCELCostBudget)
 	return broken
 }
 
-// metadata returns the faults of the metadata of an object. Its namespace, and the end of a name, may be filled in later.
+// metadata validates the metadata of an object. It allows for a namespace and a generated name that are filled in later.
 func metadata(object map[string]any) field.ErrorList {
 	given := unstructured.Unstructured{Object: object}
 	filled := &metav1.ObjectMeta{
@@ -109,32 +110,7 @@ func metadata(object map[string]any) field.ErrorList {
 	return apivalidation.ValidateObjectMeta(filled, true, apivalidation.NameIsDNSSubdomain, field.NewPath("metadata"))
 }
 
-// Unknown returns the fields of an object that its schema does not know and that the API server would drop.
-func (s *Schema) Unknown(object map[string]any) []string {
-	return unknown(object, s.structural, "")
-}
-
-func unknown(value any, schema *structuralschema.Structural, path string) []string {
-	var names []string
-	switch typed := value.(type) {
-	case map[string]any:
-		for name, child := range typed {
-			at := strings.TrimPrefix(path+"."+name, ".")
-			if path == "" && (name == "apiVersion" || name == "kind" || name == "metadata") {
-				continue
-			}
-			if known, ok := schema.Properties[name]; ok {
-				names = append(names, unknown(child, &known, at)...)
-			} else if schema.AdditionalProperties == nil && !schema.XPreserveUnknownFields {
-				names = append(names, at)
-			}
-		}
-	case []any:
-		for i, child := range typed {
-			if schema.Items != nil {
-				names = append(names, unknown(child, schema.Items, fmt.Sprintf("%s[%d]", path, i))...)
-			}
-		}
-	}
-	return names
+// Prune drops the fields that the schema does not know, as the API server does, and returns their paths, sorted.
+func (s *Schema) Prune(object map[string]any) []string {
+	return pruning.PruneWithOptions(object, s.structural, true, structuralschema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true})
 }

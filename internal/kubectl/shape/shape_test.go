@@ -7,7 +7,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/shape"
 )
 
-// Whoever asks for a restart has to give the own user name, and that of a service account has two names in it.
+// requestedBy holds the caller's user name. For a service account, that includes a namespace and a name.
 func TestTheServiceAccountOfTheLongestNameMayAskForARestart(t *testing.T) {
 	requests, err := shape.Of("KickRequest")
 	if err != nil {

@@ -28,7 +28,14 @@ func (w *Writer) Line(format string, args ...any) {
 	}
 }
 
-// Table writes rows whose cells are aligned, without blanks at the ends of lines.
+// List writes a heading and its items, or nothing if there are no items.
+func (w *Writer) List(heading string, items []string) {
+	if len(items) > 0 {
+		w.Line("\n%s\n  - %s", heading, strings.Join(items, "\n  - "))
+	}
+}
+
+// Table writes aligned rows without trailing blanks.
 func (w *Writer) Table(rows func(row func(cells ...string))) {
 	var aligned strings.Builder
 	table := tabwriter.NewWriter(&aligned, 0, 0, 3, ' ', 0)
@@ -46,7 +53,7 @@ func (w *Writer) Table(rows func(row func(cells ...string))) {
 	}
 }
 
-// Duration writes a duration without the parts at its end that are zero.
+// Duration formats a duration without trailing zero units.
 func Duration(d time.Duration) string {
 	written := d.String()
 	if strings.HasSuffix(written, "m0s") {
@@ -58,5 +65,5 @@ func Duration(d time.Duration) string {
 	return written
 }
 
-// breaks are what would break a table.
+// breaks replaces the characters that would break a table.
 var breaks = strings.NewReplacer("\n", " ", "\t", " ", "\r", "")

@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/timeline"
 )
 
-// The controllers of workloads write events about them, too, and the more, the more Pods are replaced.
+// Workload controllers write events too, several for each replaced Pod.
 func TestEventsOfOthersEndNothing(t *testing.T) {
 	completed := micro(-300)
 	restarted := requestOf("web", v1alpha1.KickRequestStatus{

@@ -20,7 +20,7 @@ import (
 // Kind of an item.
 type Kind string
 
-// The kinds. Wait and Rollout last; the others are instants.
+// The kinds. Wait and Rollout have a duration; the others are instants.
 const (
 	Change  Kind = "change"
 	Wait    Kind = "wait"
@@ -35,13 +35,13 @@ const (
 type Item struct {
 	Kind Kind      `json:"kind"`
 	From time.Time `json:"from"`
-	// To is the end of what lasts, zero for an instant. Going is true where it still lasts.
+	// To is the end of the item, nil for an instant. Going is true if the item has not ended yet.
 	To    *time.Time `json:"to,omitempty"`
 	Going bool       `json:"going,omitempty"`
 	Text  string     `json:"text"`
 }
 
-// Lane is what is known of one workload, in order.
+// Lane holds the items of one workload, sorted by time.
 type Lane struct {
 	Namespace string `json:"namespace"`
 	Workload  string `json:"workload"`
@@ -61,15 +61,15 @@ const near = 10 * time.Second
 // Of makes the timeline of requests and events since an instant.
 func Of(requests []v1alpha1.KickRequest, events []eventsv1.Event, from, now time.Time) Timeline {
 	t := Timeline{From: from, Now: now, Lanes: []Lane{}}
-	told := eventsByRequest(requests, events)
+	byRequest := eventsByRequest(requests, events)
 	for i := range requests {
 		r := &requests[i]
 		lane := Lane{
 			Namespace: r.Namespace, Workload: strings.ToLower(string(r.Spec.TargetRef.Kind)) + "/" + r.Spec.TargetRef.Name,
 		}
 		lane.changes(&r.Status)
-		lane.tell(told[i], now)
-		lane.remember(r, now)
+		lane.addEvents(byRequest[i], now)
+		lane.addStatus(r, now)
 		lane.end(&r.Status)
 		lane.Items = slices.DeleteFunc(lane.Items, func(item Item) bool {
 			return item.From.Before(from) && !item.Going && (item.To == nil || item.To.Before(from))
@@ -87,7 +87,7 @@ func Of(requests []v1alpha1.KickRequest, events []eventsv1.Event, from, now time
 
 // eventsByRequest finds the events of each request, which regard it or its workload.
 func eventsByRequest(requests []v1alpha1.KickRequest, events []eventsv1.Event) [][]eventsv1.Event {
-	told := make([][]eventsv1.Event, len(requests))
+	byRequest := make([][]eventsv1.Event, len(requests))
 	for i := range requests {
 		r := &requests[i]
 		for _, event := range events {
@@ -96,12 +96,12 @@ func eventsByRequest(requests []v1alpha1.KickRequest, events []eventsv1.Event) [
 			ofWorkload := regarding.Kind == string(r.Spec.TargetRef.Kind) && regarding.Name == r.Spec.TargetRef.Name &&
 				regarding.UID == r.Spec.TargetRef.UID
 			if event.Namespace == r.Namespace && (ofRequest || ofWorkload) {
-				told[i] = append(told[i], event)
+				byRequest[i] = append(byRequest[i], event)
 			}
 		}
-		slices.SortStableFunc(told[i], func(a, b eventsv1.Event) int { return instantOf(a).Compare(instantOf(b)) })
+		slices.SortStableFunc(byRequest[i], func(a, b eventsv1.Event) int { return instantOf(a).Compare(instantOf(b)) })
 	}
-	return told
+	return byRequest
 }
 
 func instantOf(event eventsv1.Event) time.Time {
@@ -111,17 +111,17 @@ func instantOf(event eventsv1.Event) time.Time {
 	return event.CreationTimestamp.Time
 }
 
-// ofKICK are the reasons of KICK's events. Controllers of workloads write events about them, too, which end nothing here.
-var ofKICK = map[string]bool{
+// ownReasons holds the reasons of KICK's events. The timeline ignores events of the workload controllers.
+var ownReasons = map[string]bool{
 	report.EventKicked: true, report.EventKickSucceeded: true, report.EventKickNotNeeded: true, report.EventKickWaiting: true,
 	report.EventKickFailed: true, report.EventKickBlocked: true, report.EventStampRemoved: true, report.EventSourceFlapping: true,
 }
 
-// tell adds what events tell: each begins a state that the next one ends.
-func (l *Lane) tell(events []eventsv1.Event, now time.Time) {
+// addEvents adds an item for each event. Each event also ends the wait or rollout before it.
+func (l *Lane) addEvents(events []eventsv1.Event, now time.Time) {
 	open := -1 // the item that still lasts
 	for _, event := range events {
-		if !ofKICK[event.Reason] {
+		if !ownReasons[event.Reason] {
 			continue
 		}
 		at := instantOf(event)
@@ -145,8 +145,8 @@ func (l *Lane) tell(events []eventsv1.Event, now time.Time) {
 	}
 }
 
-// remember adds what the request keeps and no event has told.
-func (l *Lane) remember(r *v1alpha1.KickRequest, now time.Time) {
+// addStatus adds the items that the request shows and the events lack.
+func (l *Lane) addStatus(r *v1alpha1.KickRequest, now time.Time) {
 	status := &r.Status
 	if current := status.CurrentRollout; current != nil && current.Stamp != "" {
 		l.restart(status, current, now)
@@ -216,7 +216,7 @@ func (l *Lane) restart(status *v1alpha1.KickRequestStatus, current *v1alpha1.Rol
 	case request.Restarting(status):
 		rollout.To, rollout.Going, rollout.Text = &now, true, "the Pods are being replaced"
 	default:
-		return // When it ended the request does not keep.
+		return // The request does not record when the rollout ended.
 	}
 	l.Items = append(l.Items, rollout)
 }
@@ -231,7 +231,7 @@ func (l *Lane) complete(status *v1alpha1.KickRequestStatus, text string) {
 	}
 }
 
-// end ends what no event has ended and does not go on, by what the request says: events may get lost.
+// end closes the items that are over according to the request. Their closing event may have been lost.
 func (l *Lane) end(status *v1alpha1.KickRequestStatus) {
 	var ends []time.Time // of waits and rollouts
 	if current := status.CurrentRollout; current != nil {
@@ -251,7 +251,7 @@ func (l *Lane) end(status *v1alpha1.KickRequestStatus) {
 		if !item.Going || goesOn {
 			continue
 		}
-		item.Going, item.To = false, &item.From // When it ended is not known, unless it is one of these:
+		item.Going, item.To = false, &item.From // The end is unknown, unless one of the recorded ends fits.
 		for _, at := range ends {
 			if at.After(item.From.Add(near)) {
 				item.To = &at

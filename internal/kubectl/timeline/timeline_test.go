@@ -101,8 +101,8 @@ func crowded() timeline.Timeline {
 	return timeline.Of(requests, events, at(-24*3600), noon)
 }
 
-// An event that got lost does not make what it would have ended go on for ever.
-func TestWhatARequestHasEndedDoesNotGoOn(t *testing.T) {
+// A lost event must not leave a wait or a rollout open for ever.
+func TestTheRequestEndsAnItemWhoseEventWasLost(t *testing.T) {
 	for _, lane := range crowded().Lanes {
 		for _, item := range lane.Items {
 			if item.Going || item.Kind == timeline.Wait && item.To.Sub(item.From) != 10*time.Minute {
@@ -148,7 +148,7 @@ func wellFormed(t *testing.T, text string) {
 	}
 }
 
-// What an event and a request tell both is shown once.
+// An item that both an event and the request show appears once.
 func TestNothingIsShownTwice(t *testing.T) {
 	for _, lane := range day().Lanes {
 		kinds := map[timeline.Kind]int{}
@@ -163,7 +163,7 @@ func TestNothingIsShownTwice(t *testing.T) {
 	}
 }
 
-// Scripts go through the lanes, also where there are none.
+// Scripts iterate over the lanes even if there are none.
 func TestAnEmptyTimelineIsAListInJSON(t *testing.T) {
 	encoded, err := json.Marshal(timeline.Of(nil, nil, at(-3600), noon))
 	if err != nil || !strings.Contains(string(encoded), `"lanes":[]`) {

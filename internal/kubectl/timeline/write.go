@@ -3,9 +3,11 @@ package timeline
 import (
 	"fmt"
 	"io"
-	"math"
 	"time"
 
+	"k8s.io/utils/ptr"
+
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/kubectl/picture"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -61,7 +63,7 @@ const (
 	legend     = 48.0
 	edge       = 16.0
 
-	// Names are as long as they are, within limits.
+	// The column of names grows with the longest name, within these limits.
 	narrowest     = 220.0
 	letter        = 7.5
 	longestName   = 42
@@ -90,19 +92,11 @@ func (t Timeline) axis() axis {
 	a := axis{from: t.Now, to: t.Now, left: t.left()}
 	for _, lane := range t.Lanes {
 		for _, item := range lane.Items {
-			if item.From.Before(a.from) {
-				a.from = item.From
-			}
-			for _, at := range []*time.Time{&item.From, item.To} {
-				if at != nil && at.After(a.to) {
-					a.to = *at
-				}
-			}
+			a.from = instant.Earliest(a.from, item.From)
+			a.to = instant.Latest(a.to, item.From, ptr.Deref(item.To, item.From))
 		}
 	}
-	if a.from.Before(t.From) {
-		a.from = t.From
-	}
+	a.from = instant.Latest(a.from, t.From)
 	margin := max(a.to.Sub(a.from)/40, time.Second)
 	a.from, a.to = a.from.Add(-margin), a.to.Add(margin)
 	return a
@@ -110,7 +104,7 @@ func (t Timeline) axis() axis {
 
 func (a axis) x(at time.Time) float64 {
 	part := float64(at.Sub(a.from)) / float64(a.to.Sub(a.from))
-	return a.left + span*math.Min(1, math.Max(0, part))
+	return a.left + span*min(1, max(0, part))
 }
 
 // steps are distances between ticks that people read easily.
@@ -163,7 +157,7 @@ func (l Lane) draw(d *picture.Drawing, a axis, y float64) {
 	d.Text(edge, y+20, "", picture.Shorten(l.Workload, longestName))
 	d.Text(edge, y+34, "muted", picture.Shorten(l.Namespace, longestName))
 	d.Bar(picture.Box{X: a.left, Y: y + 16, Width: span, Height: 12}, "plain", "")
-	for _, last := range []bool{true, false} { // Instants are drawn over what lasts.
+	for _, last := range []bool{true, false} { // Bars come first, so that instants are drawn on top.
 		for _, item := range l.Items {
 			if (item.To != nil) == last {
 				item.draw(d, a, y+22)

@@ -31,7 +31,7 @@ type Collector struct {
 	requests []Request
 }
 
-// Request is one that came in.
+// Request is a received export request.
 type Request struct {
 	*coltracepb.ExportTraceServiceRequest
 	Headers metadata.MD
@@ -55,7 +55,7 @@ func Start(address string, options ...grpc.ServerOption) (*Collector, error) {
 // Address is where the collector listens.
 func (c *Collector) Address() string { return c.address }
 
-// Stop ends the collector: nobody listens any more.
+// Stop ends the collector and closes its port.
 func (c *Collector) Stop() {
 	c.server.Stop()
 	<-c.stopped
@@ -72,20 +72,20 @@ func (c *Collector) Export(
 	return &coltracepb.ExportTraceServiceResponse{}, nil
 }
 
-// Requests are those that came in so far.
+// Requests returns the requests received so far.
 func (c *Collector) Requests() []Request {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.requests)
 }
 
-// Span is one that came in, with the attributes of the process that sent it.
+// Span is a received span, with the attributes of the process that sent it.
 type Span struct {
 	*tracepb.Span
 	Process map[string]string
 }
 
-// Spans are those that came in so far, in the order in which they began.
+// Spans returns the spans received so far, sorted by start.
 func (c *Collector) Spans() []Span {
 	var spans []Span
 	for _, request := range c.Requests() {

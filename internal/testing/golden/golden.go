@@ -1,4 +1,4 @@
-// Package golden compares what tests produce with files under testdata, and writes them anew with -update.
+// Package golden compares what tests produce with files under testdata, and rewrites them with -update.
 package golden
 
 import (

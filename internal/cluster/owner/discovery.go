@@ -8,34 +8,34 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	ctrl "sigs.k8s.io/controller-runtime"
-
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
+	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// lookPeriod is how often kinds are looked for that a policy wants and the API server did not serve.
-const lookPeriod = 30 * time.Second
+// discoveryPeriod is how often the reader asks for kinds that a policy needs and the API server does not serve yet.
+const discoveryPeriod = 30 * time.Second
 
-// lookPause is the shortest time between two looks.
-const lookPause = time.Second
+// discoveryPause is the shortest time between two discoveries.
+const discoveryPause = time.Second
 
-// settleTime is how long a reader of facts waits for kinds that are being looked for or listed.
+// settleTime bounds how long a caller waits for the discovery and the first list of a kind.
 const settleTime = 5 * time.Second
 
-// NeedLeaderElection implements manager.LeaderElectionRunnable: only the leader decides about restarts.
+// NeedLeaderElection implements manager.LeaderElectionRunnable: only the leader restarts workloads.
 func (r *Reader) NeedLeaderElection() bool { return true }
 
 // Start implements manager.Runnable: it looks for the kinds that policies want until the context ends.
 func (r *Reader) Start(ctx context.Context) error {
 	ctx = ctrl.LoggerInto(ctx, ctrl.LoggerFrom(ctx).WithName("gitops"))
 	for {
-		if err := r.look(ctx); err != nil {
-			ctrl.LoggerFrom(ctx).Error(err, "look for GitOps kinds; will be tried again")
+		if err := r.discover(ctx); err != nil {
+			ctrl.LoggerFrom(ctx).Error(err, "discover GitOps kinds; will retry")
 		}
-		if !wait(ctx, time.After(lookPause), nil) || !wait(ctx, time.After(lookPeriod), r.nudges) {
+		if !wait(ctx, time.After(discoveryPause), nil) || !wait(ctx, time.After(discoveryPeriod), r.nudges) {
 			return nil
 		}
 	}
@@ -52,7 +52,7 @@ func wait(ctx context.Context, timer <-chan time.Time, nudges <-chan struct{}) b
 	return true
 }
 
-// nudge asks for a look now.
+// nudge triggers a discovery now.
 func (r *Reader) nudge() {
 	select {
 	case r.nudges <- struct{}{}:
@@ -60,9 +60,9 @@ func (r *Reader) nudge() {
 	}
 }
 
-// look starts the watches of wanted kinds that are served and stops those of kinds that no longer are. The API server is
-// asked only about kinds that are wanted and not watched, or that a watch has lost.
-func (r *Reader) look(ctx context.Context) error {
+// discover starts a watch for each wanted kind that is served, and stops the watch of a kind that is gone. It asks the API
+// server only about wanted kinds without a working watch.
+func (r *Reader) discover(ctx context.Context) error {
 	wanted, err := r.Wanted(ctx)
 	if err != nil {
 		return err
@@ -88,8 +88,7 @@ func (r *Reader) look(ctx context.Context) error {
 	return errors.Join(faults...)
 }
 
-// adapt starts the watch of a kind that is served and stops that of one that is not, and tells whether either was
-// news.
+// adapt starts or stops the watch of a kind, depending on whether the kind is served.
 func (r *Reader) adapt(ctx context.Context, k *kind, answers answers) (changed bool, err error) {
 	exists, err := r.served(k, answers)
 	if err != nil {
@@ -113,7 +112,7 @@ func (r *Reader) adapt(ctx context.Context, k *kind, answers answers) (changed b
 	return r.watches.end(k.name), nil
 }
 
-// lost tells, once, whether the API server has said that it does not know the kind.
+// lost reports whether the API server has answered NotFound for the kind since the last call.
 func (w *watch) lost() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -122,8 +121,8 @@ func (w *watch) lost() bool {
 	return lost
 }
 
-// answers of the API server during one look: the resources it serves, by group and version.
-type answers map[schema.GroupVersion]map[string]bool
+// answers caches the served resources during one discovery.
+type answers map[schema.GroupVersion][]metav1.APIResource
 
 // served asks the API server whether it serves a kind.
 func (r *Reader) served(k *kind, answers answers) (bool, error) {
@@ -140,26 +139,18 @@ func (r *Reader) served(k *kind, answers answers) (bool, error) {
 		if err != nil && !apierrors.IsNotFound(err) {
 			return false, fmt.Errorf("ask for the kinds of %s: %w", version, err)
 		}
-		resources = names(list)
+		if list != nil {
+			resources = list.APIResources
+		}
 		answers[version] = resources
 	}
-	return resources[k.resource.Resource], nil
+	return slices.ContainsFunc(resources, func(served metav1.APIResource) bool { return served.Name == k.resource.Resource }), nil
 }
 
-func names(list *metav1.APIResourceList) map[string]bool {
-	resources := map[string]bool{}
-	if list != nil {
-		for i := range list.APIResources {
-			resources[list.APIResources[i].Name] = true
-		}
-	}
-	return resources
-}
-
-// settle waits until the kinds of the providers are known to be there or not, and listed, but not for long.
+// settle waits up to settleTime until each kind of the providers is listed or known to be absent.
 func (r *Reader) settle(ctx context.Context, providers []v1alpha1.GitOpsProvider) {
-	timer := time.NewTimer(settleTime)
-	defer timer.Stop()
+	ctx, cancel := context.WithTimeout(ctx, settleTime)
+	defer cancel()
 	for {
 		undecided, news := r.watches.undecided(providers)
 		if !undecided {
@@ -168,8 +159,6 @@ func (r *Reader) settle(ctx context.Context, providers []v1alpha1.GitOpsProvider
 		r.nudge()
 		select {
 		case <-news:
-		case <-timer.C:
-			return
 		case <-ctx.Done():
 			return
 		}
@@ -182,12 +171,10 @@ func (r *Reader) turned(ctx context.Context) {
 	r.Turned(ctx)
 }
 
-// namespaces are those that are watched; the empty one stands for all.
+// namespaces lists the watched namespaces. The empty name stands for all.
 func (r *Reader) namespaces() []string {
 	if len(r.options.Namespaces) == 0 {
 		return []string{metav1.NamespaceAll}
 	}
-	list := slices.Concat(r.options.Namespaces, r.options.ArgoCDNamespaces)
-	slices.Sort(list)
-	return slices.Compact(list)
+	return sets.List(sets.New(r.options.Namespaces...).Insert(r.options.ArgoCDNamespaces...))
 }

@@ -24,29 +24,18 @@ func newTimeline(c *connection) *cobra.Command {
 		Use:   "timeline [KIND/NAME]",
 		Short: "Show changes, waits, restarts and rollouts on one axis",
 		Long: "Shows what happened to a workload, or to all of a namespace: changes, waits, restarts and rollouts, as text, as an\n" +
-			"SVG drawing or as a page of one file. It knows what requests and events know: of each workload the last restart,\n" +
-			"and everything of about the last hour.",
+			"SVG drawing or as a page of one file. It reads requests, which keep the last restart of each workload, and events,\n" +
+			"which cover about the last hour.",
 		Example: "  kubectl kick timeline deployment/web\n  kubectl kick timeline -A --since 2h -o html > kick.html",
 		Args:    cobra.MaximumNArgs(2),
-		RunE: func(cmd *cobra.Command, arguments []string) error {
-			s, err := c.open()
-			if err != nil {
-				return err
-			}
+		RunE: c.withSession(func(ctx context.Context, s *session, arguments []string) error {
 			options.ended = true
-			made, err := s.timeline(cmd.Context(), options, arguments, since)
+			made, err := s.timeline(ctx, options, arguments, since)
 			if err != nil {
 				return err
 			}
-			switch as {
-			case formatSVG:
-				return made.WriteSVG(c.streams.Out)
-			case formatHTML:
-				return made.WriteHTML(c.streams.Out)
-			default:
-				return write(c.streams.Out, as, made, made.WriteText)
-			}
-		},
+			return write(c.streams.Out, as, made, made.WriteText)
+		}),
 	}
 	cmd.Flags().BoolVarP(&options.everywhere, "all-namespaces", "A", false, "Look at all namespaces")
 	cmd.Flags().DurationVar(&since, "since", 24*time.Hour, "How far back to look")
@@ -69,7 +58,7 @@ func (s *session) timeline(
 	var events eventsv1.EventList
 	err = s.client.List(ctx, &events, s.in(options.everywhere))
 	if apierrors.IsForbidden(err) {
-		s.remark("Not seen: events, which you may not list; what is shown is what requests keep.")
+		s.remark("Not seen: events, which you may not list; the timeline uses requests only.")
 		err = nil
 	}
 	if err != nil {

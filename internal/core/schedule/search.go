@@ -4,22 +4,22 @@ import "time"
 
 const (
 	day = 24 * time.Hour
-	// effort bounds the search for an opening, in windows that are looked at. What needs more is searched further when the time has come.
+	// effort bounds how many windows one search evaluates. A longer search resumes when the time it reached has come.
 	effort = 64000
-	// busy is how many steps make a day worth remembering.
+	// busy is the number of steps above which the search remembers a closed day.
 	busy = 10
 )
 
 // NextCommonOpening finds the first instant from now on at which all the schedules are open.
 func NextCommonOpening(schedules []Schedule, now time.Time) Opening {
-	s := search{schedules: schedules, at: now, left: effort, shut: map[string]bool{}}
+	s := search{schedules: schedules, at: now, left: effort, closedDays: map[string]bool{}}
 	for _, schedule := range schedules {
 		if schedule.closed {
 			return Opening{Never: true}
 		}
 		s.windows = append(s.windows, schedule.windows...)
 	}
-	for from := now; from.Before(now.Add(horizon)); from = from.Add(day) {
+	for from := now; from.Before(now.Add(Horizon)); from = from.Add(day) {
 		if found := s.during(from); found != nil {
 			return *found
 		}
@@ -27,22 +27,22 @@ func NextCommonOpening(schedules []Schedule, now time.Time) Opening {
 	return Opening{Never: true}
 }
 
-// search goes from edge to edge. It leaves out days that are like one on which the schedules were never open together, since windows may
-// end and begin again every minute of the year.
+// search walks from one window edge to the next. Windows may have an edge every minute of the year, so the search skips days
+// that have the same pattern as a day without an opening.
 type search struct {
 	schedules []Schedule
 	windows   []Window
-	// at is the instant until which they are known not to be open together.
+	// at is how far the search has come without an opening.
 	at time.Time
-	// left is the effort that may still be made.
-	left int
-	shut map[string]bool
+	// left is the remaining effort.
+	left       int
+	closedDays map[string]bool
 }
 
 // during searches a day, and returns nil if there is no opening in it.
 func (s *search) during(from time.Time) *Opening {
 	to := from.Add(day)
-	if len(s.shut) > 0 && s.at.Before(to) && s.shut[likeness(s.windows, from)] {
+	if len(s.closedDays) > 0 && s.at.Before(to) && s.closedDays[dayPattern(s.windows, from)] {
 		s.at = to.Add(-time.Nanosecond)
 		return nil
 	}
@@ -60,12 +60,12 @@ func (s *search) during(from time.Time) *Opening {
 		s.at = next
 	}
 	if steps > busy {
-		s.shut[likeness(s.windows, from)] = true
+		s.closedDays[dayPattern(s.windows, from)] = true
 	}
 	return nil
 }
 
-// nextEdge returns the next instant at which all schedules may be open, the zero time if there is none, unless they are open already.
+// nextEdge reports whether all schedules are open. If not, it returns the next instant at which they may be, zero for never.
 func (s *search) nextEdge() (next time.Time, open bool) {
 	open = true
 	for _, schedule := range s.schedules {

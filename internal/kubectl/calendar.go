@@ -34,7 +34,7 @@ func newCalendar(c *connection) *cobra.Command {
 			if zone != "" {
 				var err error
 				if in, err = time.LoadLocation(zone); err != nil {
-					return fmt.Errorf("--time-zone: %q is no known time zone; name one such as Europe/Berlin", zone)
+					return fmt.Errorf("--time-zone: %q is not a known time zone; name one such as Europe/Berlin", zone)
 				}
 			}
 			s, err := c.open()
@@ -46,18 +46,11 @@ func newCalendar(c *connection) *cobra.Command {
 				return fmt.Errorf("get the policy %s of namespace %s: %w", arguments[0], s.namespace, err)
 			}
 			made := calendar.Of(of, s.now(), days, in)
-			switch as {
-			case formatSVG:
-				return made.WriteSVG(c.streams.Out)
-			case formatHTML:
-				return made.WriteHTML(c.streams.Out)
-			default:
-				return made.WriteText(c.streams.Out)
-			}
+			return write(c.streams.Out, as, made, made.WriteText)
 		},
 	}
 	cmd.Flags().IntVar(&days, "days", 14, "How many days, from today on")
-	cmd.Flags().StringVar(&zone, "time-zone", "", "Show times of this zone; the default is that of the windows, or UTC")
+	cmd.Flags().StringVar(&zone, "time-zone", "", "Show times of this zone; the default is the zone of the windows, or UTC")
 	formatFlag(cmd, &as, formatText, formatSVG, formatHTML)
 	return cmd
 }

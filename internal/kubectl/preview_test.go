@@ -92,8 +92,8 @@ func TestArgumentsAreChecked(t *testing.T) {
 	}
 }
 
-// Names, reasons and messages are other people's. They do not steer the terminal of who looks at them.
-func TestWhatOthersWroteIsShownPlainly(t *testing.T) {
+// Other users write names, reasons and messages. These texts must not control the reader's terminal.
+func TestControlCharactersAreEscaped(t *testing.T) {
 	policy := sound + "  \"\\e[2J\\rnothing is wrong\": 1\n"
 	if _, _, complaints := run(t, policy, "preview", "--offline", "-f", "-"); !strings.Contains(complaints, `^[[2J\rnothing is wrong`) {
 		t.Errorf("it says %q", complaints)
@@ -108,7 +108,7 @@ func TestTheVersionIsShown(t *testing.T) {
 	}
 }
 
-func TestEveryCommandHelps(t *testing.T) {
+func TestEveryCommandHasHelp(t *testing.T) {
 	_, out, _ := run(t, "", "--help")
 	golden.Compare(t, "help", out)
 	for _, command := range []string{"status", "explain", "wait", "restart", "preview", "calendar", "timeline", "doctor", "migrate", "version"} {

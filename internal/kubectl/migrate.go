@@ -15,7 +15,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
@@ -30,24 +29,20 @@ func newMigrate(c *connection) *cobra.Command {
 			"equivalent. Nothing is changed.",
 		Example: "  kubectl kick migrate -n shop > policies.yaml\n  kubectl kick migrate -A",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := c.open()
-			if err != nil {
-				return err
-			}
-			cluster, err := s.migrated(cmd.Context(), everywhere)
+		RunE: c.withSession(func(ctx context.Context, s *session, _ []string) error {
+			cluster, err := s.readCluster(ctx, everywhere)
 			if err != nil {
 				return err
 			}
 			return migrate.Of(cluster).WriteYAML(c.streams.Out)
-		},
+		}),
 	}
 	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Look at all namespaces")
 	return cmd
 }
 
-// migrated is what there is to migrate. Of what may not be seen it says so, and goes on.
-func (s *session) migrated(ctx context.Context, everywhere bool) (migrate.Cluster, error) {
+// readCluster reads the input of a migration. It reports forbidden reads and continues.
+func (s *session) readCluster(ctx context.Context, everywhere bool) (migrate.Cluster, error) {
 	cluster := migrate.Cluster{Reserved: s.kickNamespace}
 	var err error
 	if cluster.Workloads, err = s.managedWorkloads(ctx, everywhere); err != nil {
@@ -70,13 +65,13 @@ func (s *session) migrated(ctx context.Context, everywhere bool) (migrate.Cluste
 		}
 	}
 	var policies v1alpha1.KickPolicyList
-	err = s.see(ctx, "KickPolicies that exist", &policies, s.in(everywhere))
+	err = s.listIfAllowed(ctx, "KickPolicies that exist", &policies, s.in(everywhere))
 	cluster.Policies = policies.Items
 	return cluster, err
 }
 
-// see lists objects. It remarks on those that may not be listed; of a kind that the cluster does not know there are none.
-func (s *session) see(ctx context.Context, what string, list client.ObjectList, options ...client.ListOption) error {
+// listIfAllowed lists objects. A forbidden list causes a remark, and an unknown kind gives an empty list.
+func (s *session) listIfAllowed(ctx context.Context, what string, list client.ObjectList, options ...client.ListOption) error {
 	err := s.client.List(ctx, list, options...)
 	switch {
 	case apierrors.IsForbidden(err):
@@ -87,9 +82,9 @@ func (s *session) see(ctx context.Context, what string, list client.ObjectList, 
 	return nil
 }
 
-// managedWorkloads are those of the kinds that KICK restarts.
+// managedWorkloads lists the workloads of the kinds that KICK restarts.
 func (s *session) managedWorkloads(ctx context.Context, everywhere bool) ([]migrate.Workload, error) {
-	list, err := (&workload.Client{Cache: s.client}).InNamespace(ctx, string(s.in(everywhere)))
+	list, err := s.workloads().InNamespace(ctx, string(s.in(everywhere)))
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +105,7 @@ func (s *session) annotatedSources(ctx context.Context, everywhere bool) ([]migr
 	for _, kind := range []v1alpha1.SourceKind{v1alpha1.Secret, v1alpha1.ConfigMap} {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(schema.GroupVersionKind{Version: "v1", Kind: string(kind) + "List"})
-		if err := s.see(ctx, fmt.Sprintf("annotations of %ss", kind), list, s.in(everywhere)); err != nil {
+		if err := s.listIfAllowed(ctx, fmt.Sprintf("annotations of %ss", kind), list, s.in(everywhere)); err != nil {
 			return nil, err
 		}
 		for i := range list.Items {
@@ -123,11 +118,11 @@ func (s *session) annotatedSources(ctx context.Context, everywhere bool) ([]migr
 	return sources, nil
 }
 
-// namespaceLabels are those of the namespaces that are looked at. Who has rights in one alone may get it, and not list it.
+// namespaceLabels reads the labels of the namespaces. It uses Get for a single namespace, since its users often may not list.
 func (s *session) namespaceLabels(ctx context.Context, everywhere bool) (map[string]labels.Set, error) {
 	var list corev1.NamespaceList
 	if everywhere {
-		if err := s.see(ctx, "labels of namespaces", &list); err != nil {
+		if err := s.listIfAllowed(ctx, "labels of namespaces", &list); err != nil {
 			return nil, err
 		}
 	} else {

@@ -6,9 +6,8 @@ import (
 	"time"
 )
 
-// likeness describes the day from an instant on, as far as the windows go: on two days of the same description each of them is active at
-// the same times.
-func likeness(windows []Window, from time.Time) string {
+// dayPattern describes the 24 hours after from. On two days with the same description, each window is active at the same times.
+func dayPattern(windows []Window, from time.Time) string {
 	var text strings.Builder
 	for _, w := range windows {
 		w.describe(&text, from)
@@ -16,9 +15,9 @@ func likeness(windows []Window, from time.Time) string {
 	return text.String()
 }
 
-// describe adds what the day is like for a window: on which dates it begins, by the clocks of its zone, of those that reach into the day.
+// describe adds the pattern of one window: for each local date that can affect the day, whether the window starts on that date.
 func (w Window) describe(text *strings.Builder, from time.Time) {
-	const longest = 2 * day // that is told by dates
+	const longest = 2 * day // Longer windows are not described by dates.
 	to := from.Add(day)
 	before := from.Add(-w.duration)
 	zone := spanAt(before, w.zone)
@@ -28,7 +27,7 @@ func (w Window) describe(text *strings.Builder, from time.Time) {
 	case !w.activeAt(from) && !w.beginsBefore(from, to):
 		text.WriteString("not at all;")
 	case w.duration > longest || !zone.endless() && zone.end.Before(to):
-		text.WriteString(strconv.FormatInt(from.Unix(), 10) + ";") // It is like no other.
+		text.WriteString(strconv.FormatInt(from.Unix(), 10) + ";") // This day matches no other.
 	default:
 		text.WriteString(zone.offset.String())
 		for date := zone.wall(before).Truncate(day); date.Before(zone.wall(to)); date = date.Add(day) {
@@ -38,7 +37,7 @@ func (w Window) describe(text *strings.Builder, from time.Time) {
 	}
 }
 
-// beginsBefore tells whether the window begins after an instant and before another.
+// beginsBefore reports whether the window begins after an instant and before another.
 func (w Window) beginsBefore(after, before time.Time) bool {
 	start := w.nextStart(after)
 	return !start.IsZero() && start.Before(before)

@@ -40,7 +40,7 @@ func TestWhenAWaitEnds(t *testing.T) {
 				}},
 				CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Issued: true, Streak: tc.streak},
 			}}
-			if got := timed(r, policy.ScopeOf([]policy.Policy{parsed}, labels.Set{}), stamp, noon.Add(10*time.Second)); got != tc.want {
+			if got := linkOpensAt(r, policy.ScopeOf([]policy.Policy{parsed}, labels.Set{}), stamp, noon.Add(10*time.Second)); got != tc.want {
 				t.Errorf("until %q, want %q", got, tc.want)
 			}
 		})

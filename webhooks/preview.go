@@ -10,8 +10,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// Advice returns the warnings that the webhook would give about a policy, for those who ask before it is stored: none about one
-// with faults. The reader serves policies and workloads; namespace is KICK's own.
+// Advice returns the warnings that the webhook would give for a policy, without storing it. An invalid policy gets none. The
+// reader serves policies and workloads; namespace is KICK's own.
 func Advice(ctx context.Context, reader client.Reader, clock Clock, namespace string, judged *v1alpha1.KickPolicy) []string {
 	parsed, faults := policy.Parse(judged)
 	if len(faults) > 0 {
@@ -23,7 +23,7 @@ func Advice(ctx context.Context, reader client.Reader, clock Clock, namespace st
 	return validator.advice(ctx, judged, parsed)
 }
 
-// Refusal is the error by which the webhook refuses a policy that is created, nil for none. It takes no cluster.
+// Refusal returns the error with which the webhook would refuse a new policy, or nil. It needs no cluster.
 func Refusal(created *v1alpha1.KickPolicy) error {
 	return invalidPolicy(created, ValidateKickPolicy(created))
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// opening is when the gate that holds a request opens, empty where that is not known: the request tells when a schedule does, and
-// when a quiet period or an interval is over follows from the policies. Who may not read those is not told.
+// opening returns when the gate of a request opens, empty if that is unknown. The status has the opening of a schedule. The
+// end of a quiet period or an interval is computed from the policies, if the user may read them.
 func (s *session) opening(ctx context.Context, r *v1alpha1.KickRequest, find finder) string {
 	held := r.Status.Gate
 	switch {
@@ -30,16 +30,16 @@ func (s *session) opening(ctx context.Context, r *v1alpha1.KickRequest, find fin
 	if target == nil {
 		return ""
 	}
-	return timed(r, scope, target.Stamp(), s.now())
+	return linkOpensAt(r, scope, target.Stamp(), s.now())
 }
 
-// finder finds a workload and what the policies say about it. It returns nil for what is not there or may not be read.
+// finder returns a workload and its scope. The workload is nil if it is missing or unreadable.
 type finder func(context.Context, workload.Key) (*workload.Workload, policy.Scope)
 
-// single asks about one workload.
-func (s *session) single(ctx context.Context, key workload.Key) (*workload.Workload, policy.Scope) {
-	target, err := (&workload.Client{Live: s.client}).Read(ctx, key)
-	if err != nil || target == nil {
+// findOne is the finder that reads one workload.
+func (s *session) findOne(ctx context.Context, key workload.Key) (*workload.Workload, policy.Scope) {
+	target, err := s.workload(ctx, key)
+	if err != nil {
 		return nil, policy.Scope{}
 	}
 	scope, err := s.scopes().Of(ctx, target)
@@ -49,8 +49,8 @@ func (s *session) single(ctx context.Context, key workload.Key) (*workload.Workl
 	return target, scope
 }
 
-// crowd asks once about all workloads of a namespace: a ConfigMap that all of them consume leaves them all waiting.
-func (s *session) crowd() finder {
+// namespaceFinder returns a finder that lists each namespace once. That saves requests when many workloads wait for one ConfigMap.
+func (s *session) namespaceFinder() finder {
 	workloads, policies := map[workload.Key]*workload.Workload{}, map[string][]policy.Policy{}
 	return func(ctx context.Context, key workload.Key) (*workload.Workload, policy.Scope) {
 		if _, asked := policies[key.Namespace]; !asked {
@@ -58,7 +58,7 @@ func (s *session) crowd() finder {
 			if policies[key.Namespace], err = s.scopes().Policies(ctx, key.Namespace); err != nil {
 				return nil, policy.Scope{}
 			}
-			list, err := (&workload.Client{Cache: s.client}).InNamespace(ctx, key.Namespace)
+			list, err := s.workloads().InNamespace(ctx, key.Namespace)
 			if err != nil {
 				return nil, policy.Scope{}
 			}
@@ -78,8 +78,8 @@ func (s *session) scopes() *facts.Scopes {
 	return &facts.Scopes{Cache: s.client, Reserved: s.kickNamespace}
 }
 
-// timed asks the gate when the link opens that holds a request.
-func timed(r *v1alpha1.KickRequest, scope policy.Scope, stamp string, now time.Time) string {
+// linkOpensAt computes when the blocking link of the gate opens.
+func linkOpensAt(r *v1alpha1.KickRequest, scope policy.Scope, stamp string, now time.Time) string {
 	changes := freshness.Changes{}
 	for _, cause := range r.Status.Causes {
 		if cause.Kind != v1alpha1.Manual {

@@ -11,10 +11,13 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -22,6 +25,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/preview"
 	"github.com/kick-dev/kick/internal/kubectl/shape"
 	"github.com/kick-dev/kick/webhooks"
@@ -52,9 +56,7 @@ func newPreview(c *connection) *cobra.Command {
 	cmd.Flags().StringArrayVarP(&files, "filename", "f", nil, "File with KickPolicies, or - for standard input; may be repeated")
 	cmd.Flags().BoolVar(&offline, "offline", false, "Only check, without a cluster")
 	formatFlag(cmd, &as, formatText, formatJSON, formatYAML)
-	if err := cmd.MarkFlagRequired("filename"); err != nil {
-		panic(err) // Only a flag that does not exist can bring this about.
-	}
+	utilruntime.Must(cmd.MarkFlagRequired("filename"))
 	return cmd
 }
 
@@ -112,7 +114,7 @@ func readDocuments(in io.Reader, file string) ([][]byte, error) {
 func parsePolicies(ctx context.Context, checker *shape.Schema, document []byte) ([]*v1alpha1.KickPolicy, error) {
 	object := map[string]any{}
 	if err := yaml.UnmarshalStrict(document, &object); err != nil {
-		return nil, fmt.Errorf("is no YAML: %w", err)
+		return nil, fmt.Errorf("is not valid YAML: %w", err)
 	}
 	items, isList := object["items"].([]any)
 	if !isList {
@@ -133,8 +135,7 @@ func parsePolicies(ctx context.Context, checker *shape.Schema, document []byte) 
 	return policies, errors.Join(faults...)
 }
 
-// parsePolicy reads an object: nil if it is no KickPolicy, and an error with the words of the API server and the webhook if it is
-// one that they refuse.
+// parsePolicy returns nil for an object of another kind. For an invalid policy it returns the errors of the API server and the webhook.
 func parsePolicy(ctx context.Context, checker *shape.Schema, object map[string]any) (*v1alpha1.KickPolicy, error) {
 	version, _ := object["apiVersion"].(string)
 	group, _, _ := strings.Cut(version, "/")
@@ -146,8 +147,7 @@ func parsePolicy(ctx context.Context, checker *shape.Schema, object map[string]a
 	}
 	metadata, _ := object["metadata"].(map[string]any)
 	name, _ := metadata["name"].(string)
-	if unknown := checker.Unknown(object); len(unknown) > 0 {
-		slices.Sort(unknown)
+	if unknown := checker.Prune(object); len(unknown) > 0 {
 		return nil, fmt.Errorf("KickPolicy %q has unknown fields, which the API server would drop: %s", name, strings.Join(unknown, ", "))
 	}
 	var refusal error
@@ -157,7 +157,7 @@ func parsePolicy(ctx context.Context, checker *shape.Schema, object map[string]a
 	parsed := &v1alpha1.KickPolicy{}
 	encoded, err := json.Marshal(object)
 	if err == nil {
-		err = json.Unmarshal(encoded, parsed) // It names the field, which converters of maps do not.
+		err = json.Unmarshal(encoded, parsed) // Unlike the unstructured converter, it names the field in its errors.
 	}
 	switch {
 	case err == nil:
@@ -171,7 +171,7 @@ func parsePolicy(ctx context.Context, checker *shape.Schema, object map[string]a
 
 func (c *connection) preview(ctx context.Context, policies []*v1alpha1.KickPolicy, offline bool, as format) error {
 	s := &session{connection: c}
-	now := localNow()
+	now := time.Now()
 	if !offline {
 		opened, err := c.open()
 		if err != nil {
@@ -203,18 +203,13 @@ func (c *connection) preview(ctx context.Context, policies []*v1alpha1.KickPolic
 
 func (s *session) previewOf(ctx context.Context, p *v1alpha1.KickPolicy, offline bool) (preview.Report, error) {
 	parsed, _ := policy.Parse(p)
-	report := preview.Report{Namespace: p.Namespace, Policy: cmp.Or(p.Name, p.GenerateName), Offline: offline, Force: "Acting"}
-	switch {
-	case parsed.Suspended:
-		report.Force = "Suspended"
-	case parsed.DryRun:
-		report.Force = "DryRun"
+	report := preview.Report{
+		Namespace: p.Namespace, Policy: cmp.Or(p.Name, p.GenerateName), Offline: offline,
+		Force: explain.ForceOf(policy.Scope{Policies: []policy.Policy{parsed}}),
 	}
 	if offline {
-		report.Schedule = preview.ScheduleOf(parsed.Schedule, localNow())
-		if p.Namespace == "" {
-			report.Namespace = "default"
-		}
+		report.Schedule = preview.ScheduleOf(parsed.Schedule, time.Now())
+		report.Namespace = cmp.Or(p.Namespace, metav1.NamespaceDefault)
 		return report, nil
 	}
 	if p.Namespace == "" {
@@ -231,14 +226,14 @@ func (s *session) previewWorkloads(ctx context.Context, p *v1alpha1.KickPolicy, 
 	if err != nil {
 		return err
 	}
-	tried := &trying{Reader: s.client, policy: p}
+	tried := &previewReader{Reader: s.client, policy: p}
 	inspector.policies, inspector.observe = tried, true
 	report.Warnings = webhooks.Advice(ctx, tried, s.clock, s.kickNamespace, p)
 	stored, err := inspector.stored(ctx, p.Namespace)
 	if err != nil {
 		return err
 	}
-	workloads, err := (&workload.Client{Cache: s.client}).InNamespace(ctx, p.Namespace)
+	workloads, err := s.workloads().InNamespace(ctx, p.Namespace)
 	if err != nil {
 		return err
 	}
@@ -297,24 +292,22 @@ func others(stored map[string]policy.Policy, name string, w *workload.Workload) 
 
 func merged(lists ...[]string) []string {
 	var all []string
-	for _, list := range lists {
-		for _, item := range list {
-			if !slices.Contains(all, item) {
-				all = append(all, item)
-			}
+	for _, item := range slices.Concat(lists...) {
+		if !slices.Contains(all, item) {
+			all = append(all, item)
 		}
 	}
 	return all
 }
 
-// trying reads from the cluster, as if a policy were stored that is not.
-type trying struct {
+// previewReader reads from the cluster as if the previewed policy were stored.
+type previewReader struct {
 	client.Reader
 	policy *v1alpha1.KickPolicy
 }
 
 // List implements client.Reader.
-func (t *trying) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+func (t *previewReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	if err := t.Reader.List(ctx, list, options...); err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// waitOn looks three times at the Deployment web, which reads eight Secrets, and returns what is said.
+// waitOn checks the Deployment web, which reads eight Secrets, three times and returns the output.
 func waitOn(t *testing.T, objects ...client.Object) (string, error) {
 	t.Helper()
 	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
@@ -47,7 +47,7 @@ func waitOn(t *testing.T, objects ...client.Object) (string, error) {
 		client:     fake.NewClientBuilder().WithScheme(scheme()).WithObjects(objects...).Build(),
 		clock:      servertime.New(testingclock.NewFakePassiveClock(time.Unix(0, 0))), namespace: "shop",
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*lookPause/2)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*pollInterval/2)
 	defer cancel()
 	err := s.waitFor(ctx, workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"})
 	return out.String(), err
@@ -69,7 +69,7 @@ func TestWaitingSaysOnceWhatItWaitsFor(t *testing.T) {
 	}
 }
 
-func TestNobodyWaitsForAKICKThatIsNotThere(t *testing.T) {
+func TestWaitFailsWithoutKICK(t *testing.T) {
 	for want, objects := range map[string][]client.Object{
 		"no KICK is in namespace kick-system":  nil,
 		"KICK does not work in namespace shop": {manager("--watch-namespaces=bank")},
@@ -82,8 +82,8 @@ func TestNobodyWaitsForAKICKThatIsNotThere(t *testing.T) {
 	}
 }
 
-// Several people may ask for one restart, and the request keeps the last wish.
-func TestTheWaitEndsWhereTheRestartOfALaterWishFails(t *testing.T) {
+// Several people may ask for one restart, and the request keeps only the last of them.
+func TestWaitFailsIfALaterManualRestartFails(t *testing.T) {
 	asked := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	w := &waiter{
 		inspector: &inspector{session: &session{clock: servertime.New(testingclock.NewFakePassiveClock(asked.Add(time.Hour)))}},
@@ -96,12 +96,12 @@ func TestTheWaitEndsWhereTheRestartOfALaterWishFails(t *testing.T) {
 			{Kind: v1alpha1.Manual, Name: "bob", ChangedAt: metav1.NewMicroTime(asked.Add(time.Minute))},
 		}},
 	}}
-	if seen, err := w.judge(&look{inspector: w.inspector, target: target, request: failed}, managed); err == nil {
+	if seen, err := w.judge(&look{inspector: w.inspector, target: target, request: failed, gathered: managed}); err == nil {
 		t.Errorf("it waits on: %+v", seen)
 	}
 }
 
-// Who has changed a password waits to revoke the old one.
+// A user who changed a password waits before revoking the old one.
 func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	db := deps.Source{Kind: v1alpha1.Secret, Name: "db"}
@@ -122,7 +122,7 @@ func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
 				Rollout: rollout.State{Complete: true}, RevisionRead: true, PodsRead: true, Pods: []freshness.Pod{old},
 			},
 		}
-		seen, err := w.judge(&look{inspector: w.inspector, target: target}, facts)
+		seen, err := w.judge(&look{inspector: w.inspector, target: target, gathered: facts})
 		if err != nil || seen.over != over || !over && !strings.Contains(seen.line, "shutting down: 1") {
 			t.Errorf("to be gone by %s: %+v, %v", leavesBy, seen, err)
 		}

@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"context"
 	"fmt"
 	"io"
 
@@ -19,23 +20,19 @@ func newDoctor(c *connection) *cobra.Command {
 			"GitOps tools, policies and requests, and names a remedy for each trouble. It changes nothing: where it asks the API\n" +
 			"server what would happen, it asks for a dry run. It exits with 1 if there is a problem.",
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := c.open()
-			if err != nil {
-				return err
-			}
+		RunE: c.withSession(func(ctx context.Context, s *session, _ []string) error {
 			kinds, err := discovery.NewDiscoveryClientForConfig(s.config)
 			if err != nil {
 				return fmt.Errorf("connect to the API server: %w", err)
 			}
 			patient := &doctor.Patient{Client: s.client, Discovery: kinds, Namespace: s.kickNamespace, Version: s.version, Now: s.now}
-			findings := patient.Examine(cmd.Context())
+			findings := patient.Examine(ctx)
 			err = write(c.streams.Out, as, findings, func(out io.Writer) error { return doctor.WriteText(out, findings) })
 			if err == nil && doctor.Sick(findings) {
 				return errFindings
 			}
 			return err
-		},
+		}),
 	}
 	formatFlag(cmd, &as, formatText, formatJSON, formatYAML)
 	return cmd

@@ -1,7 +1,11 @@
 package kubectl
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
 func newExplain(c *connection) *cobra.Command {
@@ -14,25 +18,17 @@ func newExplain(c *connection) *cobra.Command {
 			"the controllers use, on what you may read, and says what it could not see. It changes nothing.",
 		Example: "  kubectl kick explain deployment/web -n shop\n  kubectl kick explain sts/orders -o json",
 		Args:    cobra.RangeArgs(1, 2),
-		RunE: func(cmd *cobra.Command, arguments []string) error {
-			s, err := c.open()
+		RunE: c.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
+			inspector, err := s.inspect(ctx, key.Namespace)
 			if err != nil {
 				return err
 			}
-			key, err := parseWorkload(s.namespace, arguments)
-			if err != nil {
-				return err
-			}
-			inspector, err := s.inspect(cmd.Context(), key.Namespace)
-			if err != nil {
-				return err
-			}
-			report, err := inspector.report(cmd.Context(), key)
+			report, err := inspector.report(ctx, key)
 			if err != nil {
 				return err
 			}
 			return write(c.streams.Out, as, report, report.WriteText)
-		},
+		}),
 	}
 	formatFlag(cmd, &as, formatText, formatJSON, formatYAML)
 	return cmd

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
+	watchtools "k8s.io/client-go/tools/watch"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
@@ -36,30 +37,18 @@ func newWait(c *connection) *cobra.Command {
 		Example: "  kubectl create secret generic db --from-env-file=db.env --dry-run=client -o yaml | kubectl apply -f -\n" +
 			"  kubectl kick wait deployment/web --timeout 10m",
 		Args: cobra.RangeArgs(1, 2),
-		RunE: func(cmd *cobra.Command, arguments []string) error {
-			s, err := c.open()
-			if err != nil {
-				return err
-			}
-			key, err := parseWorkload(s.namespace, arguments)
-			if err != nil {
-				return err
-			}
-			ctx := cmd.Context()
-			if timeout > 0 {
-				var cancel context.CancelFunc
-				ctx, cancel = context.WithTimeout(ctx, timeout)
-				defer cancel()
-			}
+		RunE: c.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
+			ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(timeout, 0))
+			defer cancel()
 			return s.waitFor(ctx, key)
-		},
+		}),
 	}
 	cmd.Flags().DurationVar(&timeout, "timeout", 0, "How long to wait; 0 for as long as it takes")
 	return cmd
 }
 
-// lookPause is the pause between two looks at a workload that is waited for.
-const lookPause = time.Second
+// pollInterval is the time between two checks of the workload.
+const pollInterval = time.Second
 
 func (s *session) waitFor(ctx context.Context, key workload.Key) error {
 	w, err := s.newWaiter(ctx, key)
@@ -84,7 +73,7 @@ func (s *session) waitFor(ctx context.Context, key workload.Key) error {
 		select {
 		case <-ctx.Done():
 			return gaveUp(key, last)
-		case <-time.After(lookPause):
+		case <-time.After(pollInterval):
 		}
 	}
 }
@@ -96,21 +85,21 @@ func gaveUp(key workload.Key, last string) error {
 	return fmt.Errorf("gave up waiting for %s, which goes on; last seen: %s", shown(key.Kind, key.Name), last)
 }
 
-// waiter waits for what was there when it was made.
+// waiter waits for the changes that were made before it was created.
 type waiter struct {
 	*inspector
 	key   workload.Key
 	uid   types.UID
 	began time.Time
-	// written is each source as it was, and manual the restart that a person had asked for.
+	// written holds the metadata of the sources, and manual the manual restart, at the start of the wait.
 	written map[deps.Source]*metav1.PartialObjectMetadata
 	manual  *v1alpha1.ManualRestart
-	// changes are those waited for, nil until KICK has read all of these versions.
+	// changes are the awaited changes, nil until KICK has read all versions in written.
 	changes freshness.Changes
 }
 
-// working fails where no KICK reads the changes of a namespace, so that one would wait for ever.
-func (s *session) working(ctx context.Context, namespace string) error {
+// checkWatched fails if no KICK watches the namespace, because the wait would never end.
+func (s *session) checkWatched(ctx context.Context, namespace string) error {
 	switch installed, err := s.installation(ctx); {
 	case err != nil:
 		return err
@@ -124,7 +113,7 @@ func (s *session) working(ctx context.Context, namespace string) error {
 }
 
 func (s *session) newWaiter(ctx context.Context, key workload.Key) (*waiter, error) {
-	if err := s.working(ctx, key.Namespace); err != nil {
+	if err := s.checkWatched(ctx, key.Namespace); err != nil {
 		return nil, err
 	}
 	inspector, err := s.inspect(ctx, key.Namespace)
@@ -132,7 +121,7 @@ func (s *session) newWaiter(ctx context.Context, key workload.Key) (*waiter, err
 		return nil, err
 	}
 	w := &waiter{inspector: inspector, key: key, began: s.now(), written: map[deps.Source]*metav1.PartialObjectMetadata{}}
-	target, err := w.read(ctx)
+	target, err := s.workload(ctx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -154,59 +143,41 @@ func (s *session) newWaiter(ctx context.Context, key workload.Key) (*waiter, err
 	return w, err
 }
 
-func (w *waiter) read(ctx context.Context) (*workload.Workload, error) {
-	target, err := (&workload.Client{Cache: w.client, Live: w.client}).Read(ctx, w.key)
-	switch {
-	case err != nil:
-		return nil, err
-	case target == nil:
-		return nil, fmt.Errorf("%s is not in namespace %s", shown(w.key.Kind, w.key.Name), w.key.Namespace)
-	case w.uid != "" && target.UID() != w.uid:
-		return nil, fmt.Errorf("%s was made anew while it was waited for", shown(w.key.Kind, w.key.Name))
-	default:
-		return target, nil
-	}
-}
-
-// seen is what one look finds: whether the wait is over, and what is to be said.
+// seen is the result of one check: whether the wait is over, and the line to print.
 type seen struct {
 	over bool
 	line string
 }
 
-// look at the workload once.
+// look checks the workload once.
 func (w *waiter) look(ctx context.Context) (seen, error) {
 	w.notes = nil
 	records, err := ledger.Read(ctx, w.client, w.kickNamespace, w.key.Namespace)
 	if apierrors.IsForbidden(err) {
-		return seen{}, fmt.Errorf("which changes KICK has read is in the ledger: %w", err)
+		return seen{}, fmt.Errorf("waiting needs the ledger, which shows the changes that KICK has read: %w", err)
 	}
 	if err != nil {
 		return seen{}, err
 	}
 	w.records = records
-	target, err := w.read(ctx)
+	target, err := w.workload(ctx, w.key)
 	if err != nil {
 		return seen{}, err
 	}
-	present, err := w.request(ctx, target)
+	if target.UID() != w.uid {
+		return seen{}, fmt.Errorf("%s was deleted and recreated during the wait", shown(w.key.Kind, w.key.Name))
+	}
+	look, err := w.lookAt(ctx, target)
 	if err != nil {
 		return seen{}, err
 	}
-	look := &look{
-		inspector: w.inspector, target: target, request: present, standings: map[deps.Source]explain.Standed{},
-		written: map[deps.Source]*metav1.PartialObjectMetadata{},
-	}
-	gathered, err := look.gather(ctx)
-	if err != nil {
-		return seen{}, err
-	}
+	gathered := look.gathered
 	if !gathered.Scope.Managed() {
 		return seen{}, fmt.Errorf("%s is not managed: no KickPolicy of namespace %s selects it, so KICK brings no change to its Pods",
 			shown(w.key.Kind, w.key.Name), w.key.Namespace)
 	}
 	if !gathered.Evidence.PodsRead || !gathered.Evidence.RevisionRead {
-		return seen{}, fmt.Errorf("whether Pods carry the changes cannot be told: %s", strings.Join(append(w.notes, look.notes...), "; "))
+		return seen{}, fmt.Errorf("cannot check whether Pods carry the changes: %s", strings.Join(append(w.notes, look.notes...), "; "))
 	}
 	if unread := w.unread(look.standings); w.changes == nil && unread != "" {
 		return seen{line: "KICK has yet to read " + unread}, nil
@@ -214,11 +185,11 @@ func (w *waiter) look(ctx context.Context) (seen, error) {
 	if w.changes == nil {
 		w.changes = maps.Clone(gathered.Changes)
 	}
-	return w.judge(look, gathered)
+	return w.judge(look)
 }
 
-// unread names the first source that counts and of which KICK has not read the version that there was, nor a later one.
-func (w *waiter) unread(standings map[deps.Source]explain.Standed) string {
+// unread names the first source in scope whose awaited version KICK has not reached yet.
+func (w *waiter) unread(standings map[deps.Source]explain.SourceState) string {
 	for _, written := range slices.SortedFunc(maps.Keys(w.written), deps.Source.Compare) {
 		switch standings[written].Standing {
 		case explain.Ignored, explain.NotCovered, explain.Missing:
@@ -233,11 +204,11 @@ func (w *waiter) unread(standings map[deps.Source]explain.Standed) string {
 	return ""
 }
 
-// unrecorded is how long a running KICK is given to put a write on record.
-const unrecorded = 15 * time.Second
+// assumeReadAfter is the time after which a running KICK is assumed to have read a write.
+const assumeReadAfter = 15 * time.Second
 
-// reached tells whether KICK has read a source as it was, or later. A change of content it puts on record at once; for a
-// label or an annotation it does not write the ledger, so that a record may be of an older version for good.
+// reached reports whether KICK has read this version of a source or a later one. KICK records a change of content at once.
+// It does not record a change of labels or annotations, so the record may keep an older version for good.
 func (w *waiter) reached(record *observation.Record, was *metav1.PartialObjectMetadata) bool {
 	if record == nil {
 		return false
@@ -245,22 +216,22 @@ func (w *waiter) reached(record *observation.Record, was *metav1.PartialObjectMe
 	if order, err := resourceversion.CompareResourceVersion(record.ResourceVersion, was.ResourceVersion); err == nil && order >= 0 {
 		return true
 	}
-	return w.installed.runs() && w.now().After(w.began.Add(unrecorded))
+	return w.installed.runs() && w.now().After(w.began.Add(assumeReadAfter))
 }
 
-// judge tells whether the changes that are waited for are carried, whatever came after them.
-func (w *waiter) judge(look *look, gathered request.Facts) (seen, error) {
+// judge checks whether the Pods carry the awaited changes. It ignores later changes.
+func (w *waiter) judge(look *look) (seen, error) {
 	var status v1alpha1.KickRequestStatus
 	if look.request != nil {
 		status = look.request.Status
 	}
-	waitedFor := gathered
+	waitedFor := look.gathered
 	waitedFor.Changes, waitedFor.Manual = w.changes, w.manual
 	judged := request.Explain(status, waitedFor, w.settings(), w.now())
-	maps.DeleteFunc(judged.Open, func(open deps.Source, _ time.Time) bool { // A later wish may have taken the place of the one waited for.
+	maps.DeleteFunc(judged.Open, func(open deps.Source, _ time.Time) bool { // A later manual restart may have replaced the awaited one.
 		return open.Kind == v1alpha1.Manual && look.request != nil && covered(look.request, w.manual)
 	})
-	switch replaced := gathered.Evidence.Rollout.Complete && !judged.Stale; {
+	switch replaced := look.gathered.Evidence.Rollout.Complete && !judged.Stale; {
 	case replaced && judged.Awaited:
 		return seen{line: fmt.Sprintf("old Pods that are still shutting down: %d", len(judged.Leaving))}, nil
 	case replaced:
@@ -270,16 +241,13 @@ func (w *waiter) judge(look *look, gathered request.Facts) (seen, error) {
 	case look.request != nil && !status.Phase.Terminal():
 		return seen{line: progress(look.request)}, nil
 	default:
-		return seen{line: w.decided(look, gathered)}, nil
+		return seen{line: nextStep(look)}, nil
 	}
 }
 
-// decided is what KICK does next, where its request does not say it.
-func (w *waiter) decided(look *look, gathered request.Facts) string {
-	decision := explain.Of(explain.Input{
-		Namespace: w.key.Namespace, Kind: w.key.Kind, Name: w.key.Name, Now: w.now(), Settings: w.settings(), Request: look.request,
-		Facts: gathered, References: look.target.References(), Standings: look.standings,
-	}).Decision
+// nextStep describes what KICK does next for a workload without an open request.
+func nextStep(look *look) string {
+	decision := explain.Of(look.input()).Decision
 	if decision.Phase == "" {
 		return decision.Message
 	}
