@@ -15,6 +15,10 @@ func spanAt(at time.Time, zone *time.Location) span {
 	local := at.In(zone)
 	_, seconds := local.Zone()
 	_, end := local.ZoneBounds()
+	if !end.IsZero() && !end.After(at) {
+		// ZoneBounds ends every year after 365 days, so on the last day of a leap year the end lies in the past.
+		end = end.Add(day)
+	}
 	return span{offset: time.Duration(seconds) * time.Second, end: end.UTC()}
 }
 
