@@ -88,6 +88,8 @@ type Cluster struct {
 	Registry prometheus.Registerer
 	// Clock is the local clock. It measures pauses and dates nothing.
 	Clock clock.Clock
+	// Decided, if set, is shown every decision about a request. The random histories judge each one.
+	Decided func(restarts.Decision)
 }
 
 // Controllers are the controllers of one replica, connected to each other and not yet running.
@@ -153,7 +155,7 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 		Settings: request.Settings{
 			TTL: options.RequestTTL, RolloutDeadline: rollout.DefaultDeadline, OverrideUnchecked: options.OverrideUnchecked,
 		},
-		Events: recorder, Metrics: counters, Traces: options.Traces,
+		Events: recorder, Metrics: counters, Traces: options.Traces, Decided: cluster.Decided,
 	})
 	observer := changes.New(changes.Config{
 		Scopes: scopes, Ledger: store, Flusher: c.Flusher, Restarts: c.restarts, Metrics: counters,

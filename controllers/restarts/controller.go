@@ -43,6 +43,18 @@ type Config struct {
 	Events  *report.Events
 	Metrics *report.Metrics
 	Traces  *report.Traces
+	// Decided, if set, is shown every decision before it is carried out.
+	Decided func(Decision)
+}
+
+// Decision is a step of a request, with everything that led to it. It is read-only.
+type Decision struct {
+	Request  *v1alpha1.KickRequest
+	Workload *workload.Workload
+	Facts    request.Facts
+	Settings request.Settings
+	Now      time.Time
+	Step     request.Step
 }
 
 // Controller restarts workloads. Its keys are workloads, with or without a request.
@@ -172,6 +184,9 @@ func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step 
 		switch step = request.Next(present.Status, g.Facts, p.Settings, now); step.Need {
 		case request.NeedNothing:
 			g.NoteStale(step.Found)
+			if p.Decided != nil {
+				p.Decided(Decision{present, g.Workload, g.Facts, p.Settings, now, step})
+			}
 			return step, now, nil
 		case request.NeedRoom:
 			g.Facts.Room = request.Room{Asked: true, Full: p.slots.take(g.Workload.Key, g.Facts.Scope)}
