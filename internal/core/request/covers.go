@@ -18,24 +18,23 @@ const (
 	maxKeys   = 16
 )
 
-// Uncovered returns the changes that a request's last rollout does not cover: those for which a terminal request has
-// to be opened again.
+// Uncovered returns the changes that the last rollout of a request does not cover.
 func Uncovered(status *v1alpha1.KickRequestStatus, changes freshness.Changes) freshness.Changes {
 	return changes.Without(coverageOf(status.CurrentRollout))
 }
 
-// reopening returns the changes for which a request that has ended is opened again. An old change of a source that only came into scope
-// does not repeat a restart that failed: nothing has changed since.
+// reopening returns the changes that open an ended request again. An old change of a source that merely came into scope does not
+// repeat a failed restart.
 func reopening(status *v1alpha1.KickRequestStatus, changes freshness.Changes) freshness.Changes {
 	open := Uncovered(status, changes)
 	if status.Phase != v1alpha1.PhaseFailed || status.CurrentRollout == nil {
 		return open
 	}
 	known := coverageOf(status.CurrentRollout).Changes
-	decided, _ := time.Parse(time.RFC3339Nano, status.CurrentRollout.Stamp)
+	decidedAt := timeOf(status.CurrentRollout.Stamp)
 	maps.DeleteFunc(open, func(source deps.Source, at time.Time) bool {
 		_, listed := known[source]
-		return !listed && source.Kind != v1alpha1.Manual && at.Before(decided.Truncate(time.Second))
+		return !listed && source.Kind != v1alpha1.Manual && at.Before(decidedAt.Truncate(time.Second))
 	})
 	return open
 }
@@ -55,8 +54,7 @@ func coverageOf(rollout *v1alpha1.Rollout) freshness.Coverage {
 	return coverage
 }
 
-// cover records on a rollout the changes it covers: the newest by name, and what the list has no room for by the time of
-// the newest of them.
+// cover records the changes that a rollout covers. It lists the newest by name and sums up the rest by their latest time.
 func cover(rollout *v1alpha1.Rollout, changes freshness.Changes) {
 	var omitted int
 	rollout.Covers, omitted = newest(changes, maxCovers)

@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 )
 
-// Explanation is a decision with what led to it.
+// Explanation is a decision with its reasons.
 type Explanation struct {
 	// Step is what Next decides on the same facts.
 	Step Step
@@ -16,14 +16,14 @@ type Explanation struct {
 	Latest time.Time
 	// Open are the changes that the last rollout of the request does not cover.
 	Open freshness.Changes
-	// Evidence says of each change by what it is known to be carried.
+	// Evidence holds the proof for each change.
 	Evidence []freshness.Line
-	// Older is true where some Pod that is to stay may run without a change, and Stale where a restart is the way to bring it.
+	// Older is true if a staying Pod may lack a change. Stale is true if a restart would bring that change.
 	Older, Stale bool
 	// Leaving are the Pods that shut down and may run without a change. Awaited is true while they are expected to be gone soon.
 	Leaving []freshness.Pod
 	Awaited bool
-	// Gate is the whole chain, asked with the verdict on freshness, and Asked what it was asked about.
+	// Gate holds the answer of each link, and Asked the input that the links saw.
 	Gate  []gate.Link
 	Asked gate.Input
 }
@@ -69,7 +69,7 @@ func Explain(status v1alpha1.KickRequestStatus, facts Facts, settings Settings, 
 	return explained
 }
 
-// curable returns the changes that a restart would bring, where some Pods run without the given ones.
+// curable returns the changes that a restart would bring, given the changes that some Pods lack.
 func (m *machine) curable(older freshness.Changes) freshness.Changes {
 	evidence := m.facts.Evidence
 	switch {

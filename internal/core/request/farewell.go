@@ -11,25 +11,27 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
-// People revoke old credentials upon the word that every Pod carries a change. It is not given before the last Pod is gone that runs
-// without it, and a Pod that shuts down runs.
+// People revoke old credentials when KICK says that every Pod carries a change. A Pod that shuts down still runs, so a request waits
+// for it.
 
 const (
-	// beyondGrace is for how long a Pod is waited for that is still there when its grace has ended. Mostly its node does not answer.
+	// beyondGrace is how long KICK waits for a Pod after its grace period. The node of such a Pod usually does not answer.
 	beyondGrace = time.Minute
-	// shortestPause and longestPause bound the time between two looks at Pods that shut down. It is as long as they have done so.
-	shortestPause, longestPause = 5 * time.Second, time.Minute
+	// shortestPause and longestPause bound the pause between two lists of terminating Pods. The pause doubles each time.
+	shortestPause, longestPause = time.Second, time.Minute
+	// briefShutdown is how long KICK relies on the status of a workload that counts its terminating Pods.
+	briefShutdown = 5 * time.Second
 )
 
-// finish ends a request about changes that all Pods carry which stay, once no other runs without them.
+// finish ends a request once no terminating Pod lacks the changes. The staying Pods carry them already.
 func (m *machine) finish(phase v1alpha1.Phase, changes freshness.Changes, message string) Step {
 	evidence := &m.facts.Evidence
 	switch {
 	case evidence.PodsRead && !evidence.PodsLate:
 	case evidence.Rollout.Alone:
-	case evidence.Rollout.Leaving && phase == v1alpha1.PhaseSucceeded && m.now.Before(m.replacedAt().Add(shortestPause)):
-		// Most are gone in a moment, and the workload tells.
-		return m.seeOff(phase, "the new Pods have taken over, and old ones are shutting down", m.replacedAt().Add(shortestPause))
+	case evidence.Rollout.Leaving && phase == v1alpha1.PhaseSucceeded && m.now.Before(m.replacedAt().Add(briefShutdown)):
+		// Most old Pods are gone in a moment, and the status of the workload will show it.
+		return m.seeOff(phase, "the new Pods have taken over, and old ones are shutting down", m.replacedAt().Add(briefShutdown))
 	default:
 		return Step{Need: NeedPods}
 	}
@@ -73,7 +75,7 @@ func (m *machine) seeOff(phase v1alpha1.Phase, message string, again time.Time) 
 	return step
 }
 
-// nextLook is when to look again at Pods that shut down. It is not later than now if there is none to wait for.
+// nextLook is when to list terminating Pods again. It is not later than now if none is worth waiting for.
 func (m *machine) nextLook(lingering []freshness.Pod) time.Time {
 	since, until := m.now, time.Time{}
 	for _, pod := range lingering {
@@ -90,7 +92,7 @@ func (m *machine) nextLook(lingering []freshness.Pod) time.Time {
 	return until
 }
 
-// except names the Pods of which nobody knows whether they still run.
+// except names the Pods that may or may not still run.
 func except(lost []freshness.Pod) string {
 	if len(lost) == 0 {
 		return ""

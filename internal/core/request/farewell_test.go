@@ -33,7 +33,7 @@ func TestARestartHasNotSucceededWhileAnOldPodShutsDown(t *testing.T) {
 	w.pass(5)
 	w.replaceOne(1, 300)
 	step := w.decide()
-	if !strings.Contains(w.message(), "shutting down: 1") || request.Restarting(&w.status) {
+	if !strings.Contains(w.message(), "shutting down: 1") || !request.Restarting(&w.status) {
 		t.Errorf("says %q, and takes a place under the limits: %t", w.message(), request.Restarting(&w.status))
 	}
 	looks := 0
@@ -44,7 +44,7 @@ func TestARestartHasNotSucceededWhileAnOldPodShutsDown(t *testing.T) {
 		w.now = step.RecheckAt
 		step = w.decide()
 	}
-	if looks > 10 {
+	if looks > 11 {
 		t.Errorf("%d looks in five minutes", looks)
 	}
 	w.pods = w.pods[:1]

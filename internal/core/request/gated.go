@@ -41,25 +41,23 @@ func (m *machine) gateInput() gate.Input {
 // clockDifference is by how much the clock that stamped a restart may be ahead of this one.
 const clockDifference = time.Minute
 
-// lastRestart is the restart before the one to come: the last of this request or, if that is newer, the one whose stamp
-// the template carries. A stamp may be older than the restart it made, and one that lies far in the future tells nothing.
+// lastRestart is the later of the restart on record and the stamp on the template. A stamp may be older than its restart, and a
+// stamp far in the future means nothing.
 func (m *machine) lastRestart() gate.Restart {
 	var last gate.Restart
 	switch current := m.status.CurrentRollout; {
 	case current == nil:
-	case m.unwritten():
-		// It is at most one further in the row than the restart before it.
+	case m.standing.unwritten():
+		// The restart before it has a streak that is lower by at most one.
 		last.Streak = max(0, current.Streak-1)
-	case current.Stamp == "":
-		// The request ended without a restart. What came before that counts for as long as after one.
+	case m.standing == undecided:
+		// The request ended without a restart. The streak expires as it does after a restart.
 		ended := gate.Restart{At: current.StartedAt.Time, Streak: current.Streak}
 		last.Streak = ended.FollowedAt(m.since()).Streak
 	default:
-		decided, _ := time.Parse(time.RFC3339Nano, current.Stamp)
-		last = gate.Restart{At: m.latest(decided, current.StartedAt.Time), Streak: current.Streak}
+		last = gate.Restart{At: m.latest(timeOf(current.Stamp), current.StartedAt.Time), Streak: current.Streak}
 	}
-	present, _ := time.Parse(time.RFC3339Nano, m.facts.Stamp)
-	if at := m.latest(present); at.After(last.At) {
+	if at := m.latest(timeOf(m.facts.Stamp)); at.After(last.At) {
 		last = last.FollowedAt(at)
 	}
 	return last
@@ -90,8 +88,7 @@ func (m *machine) writers(changes freshness.Changes) string {
 	return strings.Join(writers, "; ")
 }
 
-// waitForGate holds a restart back. The clock is looked at again after a while even if the gate opens much later, because
-// it may have been set.
+// waitForGate holds a restart back. It checks again soon even if the gate opens much later, because the clock may be set.
 func (m *machine) waitForGate(block *gate.Block) Step {
 	step := m.waitWith(block.Phase, block.Reason, block.Message)
 	step.Status.Gate = &v1alpha1.Gate{Reason: block.Reason, Message: cut(block.Message, maxMessage), RequeueAt: block.OpensAt}

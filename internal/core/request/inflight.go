@@ -11,31 +11,19 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
-// inFlight tells whether the template carries the stamp of the rollout that the request drives: μ ≠ ⊥. That the stamp
-// was issued is read from the template and never inferred from the status.
+// inFlight reports whether the request follows the rollout of its own stamp.
 func (m *machine) inFlight() bool {
-	current := m.status.CurrentRollout
-	if current == nil || current.Stamp == "" || current.Stamp != m.facts.Stamp {
+	if m.standing != onTemplate {
 		return false
 	}
-	// Where somebody else replaces the Pods, a restart may have been taken for that of another for a while, whose stamp is gone again.
-	resumed := m.facts.Evidence.Rollout.Manual && !m.status.Phase.Terminal() && m.decidedSinceOpening() &&
-		len(Uncovered(&m.status, m.facts.Changes)) == 0
+	// With OnDelete, a foreign stamp that came and went may have taken the request out of Executing while old Pods still run.
+	resumed := m.awaitsReplacement() && m.decidedSinceOpening() && len(Uncovered(&m.status, m.facts.Changes)) == 0
 	return m.status.Phase == v1alpha1.PhaseExecuting || resumed
 }
 
-// carried are the changes that Pods with the present template provably carry, because KICK issued its stamp. Where somebody else
-// replaces the Pods, older ones run on until the restart has ended.
-func (m *machine) carried() freshness.Coverage {
-	current := m.status.CurrentRollout
-	switch {
-	case current == nil || current.Stamp == "" || current.Stamp != m.facts.Stamp:
-		return freshness.Coverage{}
-	case m.facts.Evidence.Rollout.Manual && !m.status.Phase.Terminal():
-		return freshness.Coverage{}
-	default:
-		return coverageOf(current)
-	}
+// awaitsReplacement reports whether the request is open and somebody else replaces the Pods. The template then proves nothing about them.
+func (m *machine) awaitsReplacement() bool {
+	return m.facts.Evidence.Rollout.Manual && !m.status.Phase.Terminal()
 }
 
 // watch follows the rollout in flight to its end.
@@ -61,8 +49,8 @@ func (m *machine) watch() Step {
 	}
 }
 
-// begin notes that the rollout in flight has begun. That may be long after it was decided: the API server can refuse the stamp for a
-// time, a successor write it, the strategy change so that Pods are not replaced by hand any more, or a paused Deployment be resumed.
+// begin dates the start of the rollout. That can be long after the decision: the stamp was refused or left to a successor, the
+// Deployment was paused, or the strategy was OnDelete.
 func (m *machine) begin() {
 	current, rollout := m.status.CurrentRollout, m.facts.Evidence.Rollout
 	taken := !rollout.Manual && m.lastReason() == v1alpha1.ReasonAwaitingManualReplacement
@@ -73,7 +61,7 @@ func (m *machine) begin() {
 	}
 }
 
-// lastReason is that of the stored status, empty if there is none.
+// lastReason returns the reason in the stored status, empty for none.
 func (m *machine) lastReason() string {
 	if ready := meta.FindStatusCondition(m.status.Conditions, v1alpha1.ConditionReady); ready != nil {
 		return ready.Reason
@@ -81,14 +69,13 @@ func (m *machine) lastReason() string {
 	return ""
 }
 
-// quickRollout is how long the progress of a rollout is not told. Most rollouts end before, and of those each step
-// would cost a write that nobody has the time to read.
+// quickRollout is how long the status hides the progress of a rollout. Most rollouts end sooner, and each step would cost a write.
 const quickRollout = 30 * time.Second
 
-// replacing is all that is said of a rollout until then.
+// replacing is the message of a rollout during that time.
 const replacing = "the Pods are being replaced"
 
-// rollOut waits for the Pods to be replaced for as long as that goes on, and says how far it is once it takes long.
+// rollOut waits as long as the rollout makes progress. It shows the progress of a slow rollout.
 func (m *machine) rollOut() Step {
 	slow := m.status.CurrentRollout.StartedAt.Add(min(quickRollout, m.rolloutDeadline()/2))
 	if m.now.Before(slow) {
@@ -111,8 +98,7 @@ func (m *machine) rollOut() Step {
 // watchManual follows a rollout whose Pods somebody else replaces. Pods that come later start from the present content
 // anyway, so a change during the wait needs no further stamp.
 func (m *machine) watchManual() Step {
-	// What the stamp is about is waited for even if no policy asks for it any more, or if the records of this replica are
-	// behind those of another one.
+	// The changes of the stamp count even if no policy covers them any more, or if this replica's ledger is behind.
 	changes := m.facts.Changes.And(coverageOf(m.status.CurrentRollout).Changes)
 	switch freshness.Judge(changes, m.facts.Evidence).Outcome {
 	case freshness.NeedsRevision:
@@ -127,8 +113,7 @@ func (m *machine) watchManual() Step {
 	}
 }
 
-// overtake ends a rollout that does not complete: in another restart if a change came after it, since that may be
-// what mends it, and in failure otherwise.
+// overtake ends a stuck rollout. A newer change may be the cure and gets a restart; without one the request fails.
 func (m *machine) overtake() Step {
 	verdict := freshness.JudgeTemplate(m.facts.Changes, m.facts.Evidence)
 	switch verdict.Outcome {
@@ -141,7 +126,7 @@ func (m *machine) overtake() Step {
 	}
 }
 
-// giveUp ends a restart in failure whose rollout does not complete.
+// giveUp fails a restart whose rollout is stuck.
 func (m *machine) giveUp() Step {
 	if !m.facts.Obstacle.Asked {
 		return Step{Need: NeedObstacle}

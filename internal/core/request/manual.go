@@ -1,8 +1,6 @@
 package request
 
 import (
-	"maps"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -23,47 +21,43 @@ func (m *machine) addManual() {
 	if manual == nil || !m.facts.Scope.Managed() {
 		return
 	}
-	source := manualSource(manual)
-	changes := freshness.Changes{}
-	maps.Copy(changes, m.facts.Changes)
-	changes[source] = manual.RequestedAt.Time
-	m.facts.Changes = changes
+	m.facts.Changes = m.facts.Changes.And(freshness.Changes{manualSource(manual): manual.RequestedAt.Time})
 }
 
-// asked tells whether a person waits for the restart: it was asked for and has not been made.
+// asked reports whether a person has asked for a restart that is not made yet.
 func (m *machine) asked() bool {
 	manual, current := m.facts.Manual, m.status.CurrentRollout
 	if manual == nil {
 		return false
 	}
-	if current != nil && current.Manual && current.Stamp != m.facts.Stamp && (m.unwritten() || m.decidedSinceOpening()) {
-		return true // Decided, and not made yet, or removed before it was complete.
+	undone := (m.standing == removed || m.standing == replaced) && m.decidedSinceOpening()
+	if (m.standing.unwritten() || undone) && current.Manual {
+		return true
 	}
 	wish := freshness.Changes{manualSource(manual): manual.RequestedAt.Time}
 	return len(wish.Without(coverageOf(current))) > 0
 }
 
-// askedInVain tells whether somebody has just asked a request that has ended for the restart of a workload that no policy selects.
+// askedInVain reports whether a person has just asked to restart a workload that no policy selects.
 func (m *machine) askedInVain() bool {
 	return !m.facts.Scope.Managed() && m.status.ObservedGeneration < m.facts.RequestGeneration && m.asked()
 }
 
-// dropWish forgets what a person asked for where the Pods have started since, whoever restarted them: a restart that is due for the given
-// changes is then not hers, and nothing is overridden for it.
+// dropWish forgets a person's wish once the Pods have started after it. A restart for the other stale changes must not use its
+// override.
 func (m *machine) dropWish(stale freshness.Changes) {
 	if manual := m.facts.Manual; manual != nil && stale[manualSource(manual)].IsZero() {
 		m.facts.Manual = nil
 	}
 }
 
-// overrides tells whether the person who waits wants windows and GitOps not to hold the restart back.
+// overrides reports whether the open wish asks to pass windows and GitOps.
 func (m *machine) overrides() bool { return m.asked() && m.facts.Manual.Override }
 
-// overridden tells whether windows and GitOps are not to hold the restart back. Without the webhook that asks for the right
-// to override, the word of a request is worth nothing: whoever may write it could write that.
+// overridden reports whether the override counts. Without the webhook that checks the right, every editor of a request could set it.
 func (m *machine) overridden() bool { return m.overrides() && !m.settings.OverrideUnchecked }
 
-// explainUnchecked adds to a block that override would pass why it does not.
+// explainUnchecked says why an override does not pass a block that it normally would.
 func (m *machine) explainUnchecked(block *gate.Block, input gate.Input) {
 	if block == nil || !m.overrides() || m.overridden() {
 		return

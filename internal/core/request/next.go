@@ -16,7 +16,8 @@ type machine struct {
 	facts    Facts
 	settings Settings
 	now      time.Time
-	// found is what the last look at the Pods has found out, if they are stale.
+	standing standing
+	// found is the judgement of the Pods, if they are stale.
 	found freshness.Finding
 }
 
@@ -40,26 +41,27 @@ func (m *machine) run() Step {
 		}
 		m.open(open)
 	}
-	if m.inFlight() {
+	switch {
+	case m.inFlight():
 		return m.watch()
-	}
-	if m.status.Phase == v1alpha1.PhaseExecuting && !m.facts.Live {
-		// A cache may simply not show the stamp yet.
-		return Step{Need: NeedLive}
-	}
-	if m.stampRemoved() {
+	case m.status.Phase != v1alpha1.PhaseExecuting:
+		return m.advance()
+	case !m.facts.Live:
+		return Step{Need: NeedLive} // The cache may not show the stamp yet.
+	case m.standing == removed, m.standing == replaced:
 		return m.resume()
+	default:
+		return m.advance()
 	}
-	return m.advance()
 }
 
-// leftBehind returns the changes that Pods lack though the request has ended without a restart. Those that a partition keeps on an older
-// template count as if the present one were to replace them. If the template goes back to theirs instead, they stay. Who takes back a
-// restart that KICK has made has the last word.
+// leftBehind returns the changes that Pods lack although the request ended without a restart. Pods below a partition were expected
+// to get the newer template. They stay stale if the template goes back to theirs. A rollback of KICK's own restart is respected
+// instead.
 func (m *machine) leftBehind() (freshness.Changes, Need) {
 	ended, present := m.status.CurrentRollout, m.facts.Evidence.Rollout
 	switch {
-	case ended == nil || ended.Stamp != "" || ended.Revision == "":
+	case ended == nil || m.standing != undecided || ended.Revision == "":
 		return nil, NeedNothing
 	case !present.Complete || present.Revision == "" || present.Revision == ended.Revision:
 		return nil, NeedNothing
@@ -68,18 +70,11 @@ func (m *machine) leftBehind() (freshness.Changes, Need) {
 	if verdict.Outcome == freshness.Stale {
 		verdict = judge(verdict.Stale, m.facts.Evidence)
 	}
-	switch verdict.Outcome {
-	case freshness.NeedsRevision:
-		return nil, NeedRevision
-	case freshness.NeedsPods:
-		return nil, NeedPods
-	default:
-		return verdict.Stale, NeedNothing
-	}
+	return verdict.Stale, needOf(verdict)
 }
 
-// retain keeps a terminal request for its time and then deletes it. What changes in its spec and leads to nothing is observed all the same:
-// tools that wait for it go by that.
+// retain keeps an ended request for its TTL and then deletes it. It keeps observedGeneration current, because tools wait for that
+// field.
 func (m *machine) retain() Step {
 	m.status.ObservedGeneration = m.facts.RequestGeneration
 	for i := range m.status.Conditions {
@@ -99,7 +94,7 @@ func (m *machine) retain() Step {
 	}
 }
 
-// advance takes a request without a rollout in flight through rollout and freshness to the gate: what waits there is stale.
+// advance handles a request that follows no rollout of its own. Only stale Pods reach the gate.
 func (m *machine) advance() Step {
 	if !m.facts.Scope.Managed() {
 		return m.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "no policy selects the workload")
@@ -139,7 +134,7 @@ func (m *machine) waitForResume() Step {
 		"the Deployment is paused; the restart is decided when it is resumed")
 }
 
-// restartPods restarts the workload for Pods that were found to be stale, and keeps in mind what was found.
+// restartPods restarts the workload for stale Pods and keeps the finding.
 func (m *machine) restartPods(verdict freshness.Verdict) Step {
 	m.found = freshness.Finding{Asked: m.facts.Changes, Lacked: verdict.Stale}
 	return m.restart(verdict)
@@ -147,20 +142,16 @@ func (m *machine) restartPods(verdict freshness.Verdict) Step {
 
 // settle judges a complete rollout: stale Pods are restarted, fresh ones end the request in the given phase.
 func (m *machine) settle(fresh v1alpha1.Phase) Step {
-	verdict := judge(m.facts.Changes, m.facts.Evidence)
-	switch verdict.Outcome {
-	case freshness.NeedsRevision:
-		return Step{Need: NeedRevision}
-	case freshness.NeedsPods:
-		return Step{Need: NeedPods}
-	case freshness.Stale:
+	switch verdict := judge(m.facts.Changes, m.facts.Evidence); {
+	case needOf(verdict) != NeedNothing:
+		return Step{Need: needOf(verdict)}
+	case verdict.Outcome == freshness.Stale:
 		return m.restartPods(verdict)
-	case freshness.Fresh:
-	}
-	if fresh == v1alpha1.PhaseNoLongerRequired {
+	case fresh == v1alpha1.PhaseNoLongerRequired:
 		return m.settleFresh()
+	default:
+		return m.finish(fresh, m.facts.Changes, "the restart is complete and every Pod"+m.which()+" carries the change")
 	}
-	return m.finish(fresh, m.facts.Changes, "the restart is complete and every Pod"+m.which()+" carries the change")
 }
 
 // settleFresh ends a request whose Pods have not needed a restart.

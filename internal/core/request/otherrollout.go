@@ -75,7 +75,7 @@ func (m *machine) judgeStuck() (verdict freshness.Verdict, older bool) {
 		return template, false
 	}
 	verdict = freshness.Judge(template.Stale, m.facts.Evidence)
-	if verdict.Outcome != freshness.Fresh || !m.ownFailed() && !m.unwritten() {
+	if verdict.Outcome != freshness.Fresh || !m.ownFailed() && !m.standing.unwritten() {
 		return verdict, true
 	}
 	if awaited := freshness.Awaited(template.Stale, m.facts.Evidence.Pods); len(awaited) > 0 {
@@ -86,8 +86,7 @@ func (m *machine) judgeStuck() (verdict freshness.Verdict, older bool) {
 
 // ownFailed tells whether the workload controller gave up on the last restart of this request.
 func (m *machine) ownFailed() bool {
-	last := m.status.CurrentRollout
-	return last != nil && last.Stamp != "" && last.Stamp == m.facts.Stamp && m.facts.Evidence.Rollout.Failed
+	return m.standing == onTemplate && m.facts.Evidence.Rollout.Failed
 }
 
 // waitForOther waits for a rollout of somebody else, and looks again at the given time, if there is one.

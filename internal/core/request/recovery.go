@@ -7,13 +7,12 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
-// retainFailure keeps a failure until its end, and after that until the workload is rolled out and its Pods carry the change. Without the
-// request they would be restarted once more for the same change, at the latest when somebody rolls the workload back. A source that is
-// gone may come back as it was.
+// retainFailure keeps a failed request beyond its TTL, until the Pods carry the change. Without the request, a rollback would lead
+// to a second restart for the same change. Deleted sources count, since they may return unchanged.
 func (m *machine) retainFailure(end time.Time) Step {
 	changes := m.facts.Changes.And(coverageOf(m.status.CurrentRollout).Changes)
 	if m.facts.Evidence.Rollout.Complete && !m.facts.Evidence.Rollout.Manual {
-		// Only the template is looked at: Pods would have to be read at every move of a workload that stays as it was rolled back.
+		// Judging the template is enough. Judging Pods would cost a list at every update of a workload that stays rolled back.
 		switch freshness.JudgeTemplate(changes, m.facts.Evidence).Outcome {
 		case freshness.NeedsRevision:
 			return Step{Need: NeedRevision}
@@ -38,10 +37,10 @@ func (m *machine) retainFailure(end time.Time) Step {
 	}
 }
 
-// recover ends a failure well: the restart that was given up is complete after all, or another rollout has brought the change.
+// recover ends a failure well: the restart completed after all, or another rollout brought the change.
 func (m *machine) recover(changes freshness.Changes) Step {
 	m.status.CompletedAt = nil
-	if m.status.CurrentRollout.Stamp != m.facts.Stamp {
+	if m.standing != onTemplate {
 		return m.finish(v1alpha1.PhaseNoLongerRequired, changes, "every running Pod"+m.which()+" carries the latest change")
 	}
 	return m.finish(v1alpha1.PhaseSucceeded, changes, "the restart is complete after all, and every Pod"+m.which()+" carries the change")

@@ -1,6 +1,5 @@
-// Package request is the state machine of a KickRequest: Φ, δ, ensure and μ, §9 and §10 of the model. Next looks at the
-// stored status and at facts and says what the status becomes and which single action follows. It decides all;
-// the controller only gathers, stores and acts.
+// Package request is the state machine of a KickRequest. Next takes the stored status and the facts, and returns the next status and
+// at most one action. The package reads and writes nothing.
 package request
 
 import (
@@ -14,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// Settings are what the state machine works with, for all requests alike.
+// Settings apply to all requests.
 type Settings struct {
 	// TTL is how long a terminal request is kept.
 	TTL time.Duration
@@ -41,16 +40,15 @@ type Facts struct {
 
 	// Stamp is the restartedAt annotation on the Pod template, whoever wrote it.
 	Stamp string
-	// Live is true when the decision is about the workload as the API server has it: when it was read from there for this
-	// decision, or when the stamp will be written only if nothing newer is there than in the cache.
+	// Live is true if the workload was read from the API server, or if the stamp will be bound to the cached version.
 	Live bool
 	// Writes are the last writes of others to the workload, where they are known.
 	Writes []rollout.Write
-	// Room for one more restart, once it was asked for.
+	// Room is supplied for NeedRoom.
 	Room Room
-	// Obstacle is what stands in the way of the present rollout, once it was looked for.
+	// Obstacle is supplied for NeedObstacle.
 	Obstacle Obstacle
-	// Stragglers are what a rollout waits for that is not complete, once that was looked at.
+	// Stragglers are supplied for NeedStragglers.
 	Stragglers *rollout.Stragglers
 	// Evidence of the Pods. Its Carried is filled in by Next.
 	Evidence freshness.Evidence
@@ -62,19 +60,19 @@ type Facts struct {
 	Denied Denial
 }
 
-// Observed is what is on record of the sources in the scope of a workload: Ω restricted to D(w).
+// Observed holds the records of the sources in the scope of a workload.
 type Observed struct {
 	// Changes are the recorded change times.
 	Changes freshness.Changes
-	// Appeared are those by which sources came to be.
+	// Appeared are the changes that created their source.
 	Appeared freshness.Changes
-	// Keys are the change times of consumed keys, for sources of which only those count.
+	// Keys are the change times of the consumed keys, for sources with granularity Key.
 	Keys map[deps.Source]map[string]time.Time
 	// Writers are the field managers that own the content of the sources.
 	Writers map[deps.Source]string
-	// Missing names the sources and keys that new Pods would not start without and that do not exist.
+	// Missing names the absent sources and keys that new Pods need to start.
 	Missing []string
-	// Unread names the sources that have been written since they were last read. What was written is not known yet.
+	// Unread names the sources that were written after KICK last read them.
 	Unread []string
 	// Unobserved is true while a source in scope exists that has no record yet.
 	Unobserved bool
@@ -114,17 +112,17 @@ const (
 	NeedRevision
 	// NeedPods: the live Pods have to be listed.
 	NeedPods
-	// NeedStragglers: it has to be found out what a rollout waits for that is not complete.
+	// NeedStragglers: the Pods and nodes that hold up the rollout have to be found.
 	NeedStragglers
 	// NeedRoom: the restart has to be counted against the limits on concurrent restarts.
 	NeedRoom
-	// NeedObstacle: it has to be found out why the rollout does not complete.
+	// NeedObstacle: the cause of a stuck rollout has to be found.
 	NeedObstacle
 )
 
 // Step is the outcome of one decision.
 type Step struct {
-	// Need is what is lacking; all else is void unless it is NeedNothing.
+	// Need is the missing fact. The other fields are void unless it is NeedNothing.
 	Need Need
 	// Status to store, where it differs from the present one.
 	Status v1alpha1.KickRequestStatus
@@ -134,12 +132,12 @@ type Step struct {
 	Delete bool
 	// RecheckAt is when to decide again if nothing happens before; zero for no need.
 	RecheckAt time.Time
-	// Found is what was found out about stale Pods, for Evidence.Earlier of the next decisions.
+	// Found is the judgement of stale Pods, for Evidence.Earlier of later decisions.
 	Found freshness.Finding
 }
 
-// Next decides the next step of a request: δ of the model. Passing its result's Status back with the same facts gives
-// the same Status, so a step may be repeated after any failure.
+// Next decides the next step of a request. The resulting status and the same facts give the same status again, so a step may be
+// repeated after any failure.
 func Next(status v1alpha1.KickRequestStatus, facts Facts, settings Settings, now time.Time) Step {
 	machine := newMachine(status, facts, settings, now)
 	step := machine.run()
@@ -160,9 +158,12 @@ func newMachine(status v1alpha1.KickRequestStatus, facts Facts, settings Setting
 	if facts.Stragglers != nil && facts.Stragglers.OnlyDown() {
 		machine.facts.Evidence.Rollout.Complete = true
 	}
+	machine.standing = standingOf(status.CurrentRollout, &facts, now)
 	machine.addManual()
 	machine.takeBack()
-	machine.facts.Evidence.Carried = machine.carried()
+	if machine.standing == onTemplate && !machine.awaitsReplacement() {
+		machine.facts.Evidence.Carried = coverageOf(machine.status.CurrentRollout)
+	}
 	machine.facts.Evidence.Stamp, machine.facts.Evidence.Appeared = facts.Stamp, facts.Appeared
 	machine.facts.Evidence.Settled = status.Phase.Terminal() && len(reopening(&status, machine.facts.Changes)) == 0
 	if hasWaited(&status) {
@@ -171,8 +172,8 @@ func newMachine(status v1alpha1.KickRequestStatus, facts Facts, settings Setting
 	return machine
 }
 
-// hasWaited tells whether a restart was held back for more than the quiet period. Then another process may have seen the workload take
-// over older Pods, and this one does not know.
+// hasWaited reports whether a restart was held back beyond the quiet period. The workload may have taken over older Pods meanwhile,
+// unseen by this process.
 func hasWaited(status *v1alpha1.KickRequestStatus) bool {
 	if status.Phase.Waiting() {
 		return status.Gate == nil || status.Gate.Reason != v1alpha1.ReasonQuietPeriod
@@ -180,25 +181,30 @@ func hasWaited(status *v1alpha1.KickRequestStatus) bool {
 	return status.Phase == v1alpha1.PhaseExecuting && status.CurrentRollout != nil && status.CurrentRollout.WaitedFor != ""
 }
 
-// Warranted tells whether a workload without a request needs one because its Pods are stale; it is the question asked
-// when a workload comes into scope. The need, if any, has to be satisfied first.
+// Warranted reports whether a workload without a request has stale Pods. The caller has to supply the need, if any, and ask again.
 func Warranted(facts Facts) (stale bool, need Need) {
 	if !facts.Scope.Managed() || !facts.Evidence.Rollout.Complete {
 		return false, NeedNothing
 	}
 	facts.Evidence.Stamp, facts.Evidence.Appeared, facts.Evidence.Settled = facts.Stamp, facts.Appeared, true
-	switch verdict := judge(facts.Changes, facts.Evidence); verdict.Outcome {
+	verdict := judge(facts.Changes, facts.Evidence)
+	return verdict.Outcome == freshness.Stale, needOf(verdict)
+}
+
+// needOf returns the evidence that a verdict asks for.
+func needOf(verdict freshness.Verdict) Need {
+	switch verdict.Outcome {
 	case freshness.NeedsRevision:
-		return false, NeedRevision
+		return NeedRevision
 	case freshness.NeedsPods:
-		return false, NeedPods
+		return NeedPods
 	default:
-		return verdict.Outcome == freshness.Stale, NeedNothing
+		return NeedNothing
 	}
 }
 
-// judge tells whether the Pods of a complete rollout carry the changes, as far as a restart can help. Those that a partition keeps on an
-// older template stay as they are, however often the template is stamped.
+// judge reports whether the Pods of a complete rollout lack a change that a restart can bring. No stamp reaches the Pods below a
+// partition.
 func judge(changes freshness.Changes, evidence freshness.Evidence) freshness.Verdict {
 	verdict := freshness.Judge(changes, evidence)
 	if verdict.Outcome == freshness.Stale && evidence.Rollout.Partial {

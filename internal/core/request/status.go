@@ -30,7 +30,7 @@ func (m *machine) wait(phase v1alpha1.Phase, reason, message string) Step {
 	return Step{Status: m.status}
 }
 
-// waitWith records a state in which nothing is decided, about all changes that are open.
+// waitWith records a waiting state and lists the open changes as its causes.
 func (m *machine) waitWith(phase v1alpha1.Phase, reason, message string) Step {
 	if open := Uncovered(&m.status, m.facts.Changes); len(open) > 0 {
 		m.setCauses(open)
@@ -50,11 +50,11 @@ func (m *machine) end(phase v1alpha1.Phase, reason, message string) Step {
 	return Step{Status: m.status, RecheckAt: m.now.Add(m.settings.TTL)}
 }
 
-// finalRollout is the rollout that carries what was judged. After a failure it is the one that
-// failed: its template is no older than any of the changes, or there would be another restart instead.
+// finalRollout records which changes the Pods carry at the end. A failed rollout covers all changes, since a newer change would have
+// led to another restart.
 func (m *machine) finalRollout(phase v1alpha1.Phase, reason string) *v1alpha1.Rollout {
 	current := m.status.CurrentRollout
-	valid := current != nil && (current.Stamp == "" || current.Stamp == m.facts.Stamp)
+	valid := current != nil && (m.standing == undecided || m.standing == onTemplate)
 	switch {
 	case reason == v1alpha1.ReasonNotManaged && valid:
 		return current
@@ -165,21 +165,14 @@ func restarted(phase v1alpha1.Phase) metav1.ConditionStatus {
 	}
 }
 
-// Restarting tells whether a request counts against the limits on concurrent restarts: its stamp is being written, or the Pods
-// that it leads to have yet to take over.
+// Restarting reports whether a request counts against the limits on concurrent restarts: from its stamp until the last old Pod is
+// gone, unless it waits for a person.
 func Restarting(status *v1alpha1.KickRequestStatus) bool {
-	if status.Phase != v1alpha1.PhaseExecuting || status.CurrentRollout != nil && status.CurrentRollout.ReplacedAt != nil {
+	if status.Phase != v1alpha1.PhaseExecuting {
 		return false
 	}
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	return ready != nil && (ready.Reason == v1alpha1.ReasonStamping || ready.Reason == v1alpha1.ReasonRollingOut)
-}
-
-// Unsettled tells whether a restart is on record that is under way, or whose stamp the template, which carries the given one,
-// does not carry. What became of it can then not be told from a cache.
-func Unsettled(status *v1alpha1.KickRequestStatus, stamp string) bool {
-	last := status.CurrentRollout
-	return status.Phase == v1alpha1.PhaseExecuting || last != nil && last.Stamp != "" && last.Stamp != stamp
 }
 
 // cut shortens a text to at most limit bytes, at the boundary of a rune.
