@@ -144,7 +144,7 @@ type Restart struct {
 	MinInterval *metav1.Duration `json:"minInterval,omitempty"`
 
 	// maxConcurrent is how many workloads of the policy may restart at the same time. A restart counts from its stamp until its
-	// rollout is complete. By default only the limit of the whole cluster applies (--max-concurrent-restarts).
+	// last old Pod is gone. By default only the limit of the whole cluster applies (--max-concurrent-restarts).
 	//
 	// Example: 5
 	//

@@ -148,9 +148,8 @@ type Rollout struct {
 	// +required
 	StartedAt metav1.MicroTime `json:"startedAt"`
 
-	// replacedAt is when all new Pods had taken over while old Pods were still shutting down. From then on the restart does not count
-	// against the limits on concurrent restarts. The field is absent if the old Pods ended promptly.
-	//
+	// replacedAt is when all new Pods had taken over while old Pods were still shutting down. The field is absent if the old Pods
+	// ended promptly.
 	// +optional
 	ReplacedAt *metav1.MicroTime `json:"replacedAt,omitempty"`
 

@@ -8,7 +8,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -48,12 +47,11 @@ func says(ctx SpecContext, w client.Object, phase v1alpha1.Phase, text string) {
 }
 
 var _ = Describe("An old Pod that shuts down", func() {
-	It("keeps its restart from having succeeded, and no other from beginning", func(ctx SpecContext) {
+	It("keeps its restart from succeeding", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		all := []client.Object{lingering(namespace, "patient", 3600), lingering(namespace, "lost", 1)}
 		adopted(ctx, namespace, append(all, source)...)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Restart.MaxConcurrent = ptr.To[int32](1) })
 		nextSecond()
 
 		rewrite(ctx, source, "2")

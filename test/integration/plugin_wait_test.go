@@ -70,6 +70,11 @@ var _ = Describe("kubectl kick wait", func() {
 
 		night, opens := nextNight()
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
+		Eventually(func() ([]v1alpha1.Opening, error) { // The watches of policies and of sources are not in step.
+			policy := everything(namespace)
+			err := k8s.Get(ctx, client.ObjectKeyFromObject(policy), policy)
+			return policy.Status.NextOpenings, err
+		}).WithContext(ctx).ShouldNot(BeEmpty())
 		nextSecond()
 		rewrite(ctx, source, "2")
 		Expect(complains(ctx, w, "--timeout", "15s")).To(And(ContainSubstring("gave up waiting"), ContainSubstring(opens)))

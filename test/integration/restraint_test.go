@@ -62,7 +62,7 @@ func eventsOn(ctx context.Context, namespace, reason string) []string {
 }
 
 var _ = Describe("A required source that is missing", func() {
-	It("holds the restart back until it is complete (C007)", func(ctx SpecContext) {
+	It("holds the restart back until it is complete", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		w := statefulSet(namespace, "web", envOfSecretKey("db"))
@@ -101,7 +101,7 @@ var _ = Describe("A required source that is missing", func() {
 })
 
 var _ = Describe("Granularity Key", func() {
-	It("restarts the consumers of the keys that changed (C015)", func(ctx SpecContext) {
+	It("restarts the consumers of the keys that changed", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		shared := secret(namespace, "shared", "")
 		var readers []client.Object
@@ -134,7 +134,7 @@ var _ = Describe("Granularity Key", func() {
 })
 
 var _ = Describe("A dry run", func() {
-	It("says what it would restart, and restarts it once it acts (C128)", func(ctx SpecContext) {
+	It("says what it would restart, and restarts it once it acts", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
@@ -163,7 +163,7 @@ var _ = Describe("A dry run", func() {
 })
 
 var _ = Describe("A source that is fought over", func() {
-	It("restarts its consumers less and less often, and says who writes it (C049)", func(ctx SpecContext) {
+	It("restarts its consumers less and less often, and says who writes it", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := secret(namespace, "db", "0"), deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
@@ -276,7 +276,7 @@ func neverMore(ctx context.Context, limit int, all []client.Object, halfway func
 }
 
 var _ = Describe("The limit on concurrent restarts", func() {
-	It("of a policy holds at all times, and all are restarted in the end (C051)", func(ctx SpecContext) {
+	It("of a policy holds at all times, and all are restarted in the end", func(ctx SpecContext) {
 		const limit, workloads = 3, 14
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "shared", "1")
@@ -289,7 +289,7 @@ var _ = Describe("The limit on concurrent restarts", func() {
 		restarted(ctx, 1, all...)
 	}, NodeTimeout(patience*4))
 
-	It("of the cluster holds across namespaces and policies, also when the leader dies over it (C051)", func(ctx SpecContext) {
+	It("of the cluster holds across namespaces and policies, also when the leader dies over it", func(ctx SpecContext) {
 		const limit, workloads = 3, 7
 		DeferCleanup(func(ctx SpecContext) {
 			output, err := upgradeKick(ctx, "maxConcurrentRestarts=50")
@@ -325,7 +325,7 @@ var _ = Describe("A person who asks for a restart", func() {
 			}
 		})
 	}
-	It("gets one, through closed windows only by override (C076)", onEveryVersion, func(ctx SpecContext) {
+	It("gets one, through closed windows only by override", onEveryVersion, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w, other := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db")), deployment(namespace, "other", envFromSecret("db"))
 		create(ctx, source, w, other)
@@ -380,7 +380,7 @@ var _ = Describe("Policies that share workloads", func() {
 })
 
 var _ = Describe("A rollout that does not end", func() {
-	It("fails the request after the deadline of the policy, and a fix gets through (C033)", func(ctx SpecContext) {
+	It("fails the request after the deadline of the policy, and a fix gets through", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := secret(namespace, "db", "1"), statefulSet(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)

@@ -344,8 +344,8 @@ spec:
                     type: boolean
                   replacedAt:
                     description: |-
-                      replacedAt is when all new Pods had taken over while old Pods were still shutting down. From then on the restart does not count
-                      against the limits on concurrent restarts. The field is absent if the old Pods ended promptly.
+                      replacedAt is when all new Pods had taken over while old Pods were still shutting down. The field is absent if the old Pods
+                      ended promptly.
                     format: date-time
                     type: string
                   revision:

@@ -245,9 +245,10 @@ func (l *Lane) end(status *v1alpha1.KickRequestStatus) {
 	if status.CompletedAt != nil {
 		ends = append(ends, status.CompletedAt.Time)
 	}
+	replacing := request.Restarting(status) && (status.CurrentRollout == nil || status.CurrentRollout.ReplacedAt == nil)
 	for i := range l.Items {
 		item := &l.Items[i]
-		goesOn := item.Kind == Wait && status.Phase.Waiting() || item.Kind == Rollout && request.Restarting(status)
+		goesOn := item.Kind == Wait && status.Phase.Waiting() || item.Kind == Rollout && replacing
 		if !item.Going || goesOn {
 			continue
 		}
