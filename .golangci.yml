@@ -1,7 +1,8 @@
 version: "2"
 
 run:
-  timeout: 10m
+  timeout: 20m
+  build-tags: [cluster, grpcnotrace]
   allow-parallel-runners: true
 
 issues:
@@ -212,7 +213,7 @@ linters:
     # A table of cases is long and has no branches to get lost in, and its rows read best on one line each.
     - path: _test\.go$
       linters: [funlen, gocyclo, lll, unparam]
-    # The product checks every error. In the test modules a failed Close or a failed message changes no verdict.
+    # The product checks every error. Under test/ a failed Close or a failed message changes no verdict.
     - path: ^test/
       linters: [errcheck]
       source: defer |fmt\.Fprint

@@ -10,8 +10,10 @@ MAKEFLAGS += --no-builtin-rules --no-print-directory
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 IMAGE ?= ghcr.io/kick-dev/kick
-# gRPC without its page of traces, which would keep half of the Kubernetes API in the manager (docs/adr/0010).
+# gRPC without its page of traces, which would keep half of the Kubernetes API in the manager.
 TAGS := grpcnotrace
+# Test files that need a control plane have the tag cluster, so that `go test ./...` leaves them out.
+WITH_CLUSTER := -tags=cluster,$(TAGS)
 # Builds, tests and linters share what is compiled only if all of it is compiled alike. `make lint` vets: no test has to.
 export CGO_ENABLED := 0
 export GOFLAGS := $(strip $(filter-out -trimpath -vet=% -tags=%,$(GOFLAGS)) -trimpath -vet=off -tags=$(TAGS))
@@ -110,12 +112,9 @@ lint: $(GOLANGCI_LINT) ## Lint the main module and the test modules
 	$(GOLANGCI_LINT) run ./... || failed=1; \
 	for module in $(TEST_MODULES); do \
 	  echo "--- $$module"; \
-	  (cd $$module && $(GOLANGCI_LINT) run --config $(abspath .golangci.yml) --enable-only $(COMMON_LINTERS) ./...) || failed=1; \
+	  (cd $$module && $(GOLANGCI_LINT) run --config $(abspath .golangci.yml) ./...) || failed=1; \
 	done; \
 	exit $$failed
-
-# What Go's own vet and golangci-lint check by default: enough for test modules.
-COMMON_LINTERS := errcheck,govet,ineffassign,staticcheck,unused
 
 ##@ Test
 
@@ -147,7 +146,7 @@ test-chart: ## Render the chart in many ways and check what comes out
 
 .PHONY: test-testbed
 test-testbed: ## Test the testbed itself
-	cd test/testbed && go test -count=1 -timeout 20m ./...
+	go test $(WITH_CLUSTER) -count=1 -timeout 20m ./test/testbed
 
 .PHONY: test-versions
 test-versions: build bin/testbed ## Test each way into KICK on the oldest, a middle and the newest Kubernetes (VERSIONS="1.31 1.33")
@@ -159,7 +158,8 @@ PROCS ?= 4
 .PHONY: test-integration
 test-integration: build bin/testbed ## Test the manager on a real control plane (KICK_TEST_FULL=1: long stories at full length)
 	bin/testbed build
-	cd test/integration && go tool ginkgo run --no-color --procs=$(PROCS) --timeout=75m .
+	go tool ginkgo run $(WITH_CLUSTER) --no-color --procs=$(PROCS) --timeout=75m \
+	  --output-dir=bin --json-report=integration.json ./test/integration
 
 # How long each fuzz test runs.
 FUZZTIME ?= 60s
@@ -196,12 +196,13 @@ SOAK_SEED ?=
 .PHONY: soak
 soak: bin/manager-faults bin/testbed ## Let edits, rollouts, kills and windows happen to 200 workloads at random (SOAK_TIME=20m, SOAK_SEED=…)
 	bin/testbed build
-	cd test/faults && KICK_TEST_SOAK=$(SOAK_TIME) KICK_TEST_SOAK_SEED=$(SOAK_SEED) go test -count=1 -timeout 24h -v -run '^TestSoak$$' ./...
+	KICK_TEST_SOAK=$(SOAK_TIME) KICK_TEST_SOAK_SEED=$(SOAK_SEED) \
+	  go test $(WITH_CLUSTER) -count=1 -timeout 24h -v -run '^TestSoak$$' ./test/faults
 
 .PHONY: faults
 faults: bin/manager-faults bin/testbed ## Break things around the manager and count the restarts (KICK_TEST_FULL=1: every call with every fault)
 	bin/testbed build
-	cd test/faults && go test -count=1 -timeout $(if $(KICK_TEST_FULL),5h,90m) -v ./...
+	go test $(WITH_CLUSTER) -count=1 -timeout $(if $(KICK_TEST_FULL),5h,90m) -v ./test/faults
 
 # One story of each sort, in a few minutes.
 BRIEF_FAULTS := ^(TestCrashMatrixOfAChange|TestTheSearchForHashesFindsThem|TestNothingIsGivenAway|TestALeaderThatFails|TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn|TestTheMemoryIsSpoiltWhileTheManagerIsDown)$$
@@ -209,7 +210,7 @@ BRIEF_FAULTS := ^(TestCrashMatrixOfAChange|TestTheSearchForHashesFindsThem|TestN
 .PHONY: test-faults
 test-faults: bin/manager-faults bin/testbed ## Take a small sample of the faults
 	bin/testbed build
-	cd test/faults && go test -count=1 -timeout 30m -short -run '$(BRIEF_FAULTS)' ./...
+	go test $(WITH_CLUSTER) -count=1 -timeout 30m -short -run '$(BRIEF_FAULTS)' ./test/faults
 
 # The tag gives the manager a clock that the tests can set wrong. go build decides whether there is anything to do.
 .PHONY: bin/manager-faults
@@ -244,7 +245,7 @@ BENCHED := ./internal/core/... ./internal/cluster/ledger ./webhooks
 .PHONY: test-bench
 test-bench: build bin/testbed ## Run the benchmark on a small cluster and check what it counts
 	bin/testbed build
-	cd test/bench && go test -count=1 -timeout 10m ./...
+	go test $(WITH_CLUSTER) -count=1 -timeout 10m ./test/bench
 
 ##@ Try it
 
@@ -269,4 +270,4 @@ down: ## Stop what `make up` started
 .PHONY: bin/testbed
 bin/testbed:
 	@echo "Building $@"
-	@cd test/testbed && go build -v -o $(abspath $@) ./cmd/testbed $(COUNTED)
+	@go build -v -ldflags "-s -w" -o $@ ./test/testbed/cmd/testbed $(COUNTED)

@@ -14,7 +14,7 @@ if [ -z "$versions" ]; then
   echo "Nothing was tested on other versions of Kubernetes: there is none here that needs no compiling. VERSIONS=… names some."
   exit
 fi
-go test -c -o ../../bin/integration.test .
+go test -tags=cluster,grpcnotrace -c -o ../../bin/integration.test .
 
 failed=""
 for version in $versions; do

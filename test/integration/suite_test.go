@@ -1,3 +1,5 @@
+//go:build cluster
+
 // Package integration tests KICK as its users run it: installed by Helm with the chart as it is, on a real control
 // plane, with the certificate of its webhook from the real cert-manager.
 package integration

@@ -39,6 +39,7 @@ type Finding struct {
 
 // Patient is an installation, with the means to examine it.
 type Patient struct {
+	// Client needs the types of Kubernetes, KICK and cert-manager in its scheme.
 	Client    client.Client
 	Discovery discovery.DiscoveryInterface
 	// Namespace that KICK is installed in.

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -55,9 +56,8 @@ type hospital struct {
 	// answer of the API server to the probe.
 	answer error
 	// crd is changed before it is returned.
-	crd func(*unstructured.Unstructured)
-	// notAfter is the end of the Certificate of cert-manager, empty for none.
-	notAfter string
+	crd           func(*unstructured.Unstructured)
+	noCertManager bool
 }
 
 func authority(t *testing.T, until time.Time) []byte {
@@ -105,9 +105,12 @@ func healthy(t *testing.T) *hospital {
 	}
 	ledger := named(&v1alpha1.KickLedger{SourceNamespace: "shop"}, home, "shop")
 	ledger.Records = []v1alpha1.SourceRecord{{Kind: v1alpha1.Secret, Name: "db", Fingerprint: []byte("secret-digest")}}
+	certificate := named(&certmanagerv1.Certificate{}, home, "kick-webhook")
+	certificate.Status.NotAfter = &metav1.Time{Time: noon.AddDate(0, 0, 56)}
+	certificate.Status.Conditions = []certmanagerv1.CertificateCondition{{Type: certmanagerv1.CertificateConditionReady, Status: "True"}}
 	return &hospital{
 		objects: []client.Object{
-			manager, lease, registration, ledger, named(&corev1.Secret{}, home, "kick-fingerprint-key"),
+			manager, lease, registration, certificate, ledger, named(&corev1.Secret{}, home, "kick-fingerprint-key"),
 			named(&v1alpha1.KickPolicy{}, "shop", "web"),
 		},
 		version: "v1.37.2",
@@ -115,8 +118,7 @@ func healthy(t *testing.T) *hospital {
 			{Name: "kickpolicies"}, {Name: "kickrequests"}, {Name: "kickledgers"}, {Name: "kicknotifications"},
 		}}},
 		denied: map[string]bool{}, hidden: map[string]bool{},
-		answer:   errors.New(`admission webhook "kickpolicy.kick.dev" denied the request: KickPolicy.kick.dev "" is invalid`),
-		notAfter: "2026-10-01T00:00:00Z",
+		answer: errors.New(`admission webhook "kickpolicy.kick.dev" denied the request: KickPolicy.kick.dev "" is invalid`),
 	}
 }
 
@@ -137,7 +139,7 @@ func lose[T client.Object](h *hospital) {
 func (h *hospital) patient(t *testing.T) *doctor.Patient {
 	t.Helper()
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha1.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, certmanagerv1.AddToScheme, v1alpha1.AddToScheme} {
 		if err := add(scheme); err != nil {
 			t.Fatal(err)
 		}
@@ -197,23 +199,13 @@ func (h *hospital) list(ctx context.Context, c client.WithWatch, list client.Obj
 	if err := h.forbidden(kindOf(list)); err != nil {
 		return err
 	}
-	found, ok := list.(*unstructured.UnstructuredList)
 	if kind, err := c.GroupVersionKindFor(list); err == nil && kind.Group == v1alpha1.GroupVersion.Group && h.resources == nil {
 		return &meta.NoKindMatchError{GroupKind: kind.GroupKind(), SearchedVersions: []string{kind.Version}}
 	}
-	if !ok {
-		return c.List(ctx, list, options...)
-	}
-	if h.notAfter == "" {
+	if _, certificates := list.(*certmanagerv1.CertificateList); certificates && h.noCertManager {
 		return &meta.NoKindMatchError{}
 	}
-	found.Items = []unstructured.Unstructured{{Object: map[string]any{
-		"metadata": map[string]any{"name": "kick-webhook"},
-		"status": map[string]any{
-			"notAfter": h.notAfter, "conditions": []any{map[string]any{"type": "Ready", "status": "True"}},
-		},
-	}}}
-	return nil
+	return c.List(ctx, list, options...)
 }
 
 func kindOf(object runtime.Object) string {
@@ -280,8 +272,14 @@ var cases = map[string]struct {
 			get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i].ClientConfig.CABundle = authority(t, noon.AddDate(0, 0, -1))
 		}
 	}, true, []string{"expired on 2026-08-05", "renew it"}},
-	"a certificate near its end": {func(_ *testing.T, h *hospital) { h.notAfter = "2026-08-10T00:00:00Z" }, false, []string{"until 2026-08-10 only"}},
-	"an own certificate":         {func(_ *testing.T, h *hospital) { h.notAfter = "" }, false, []string{"one of your own"}},
+	"a certificate near its end": {func(_ *testing.T, h *hospital) {
+		get[*certmanagerv1.Certificate](h).Status.NotAfter.Time = noon.AddDate(0, 0, 4)
+	}, false, []string{"until 2026-08-10 only"}},
+	"a certificate not ready": {func(_ *testing.T, h *hospital) {
+		ready := &get[*certmanagerv1.Certificate](h).Status.Conditions[0]
+		ready.Status, ready.Message = "False", "the Issuer is missing"
+	}, true, []string{"not ready: the Issuer is missing", "describe certificate kick-webhook"}},
+	"an own certificate": {func(_ *testing.T, h *hospital) { h.noCertManager = true }, false, []string{"one of your own"}},
 	"a guard that holds cert-manager": {func(_ *testing.T, h *hospital) {
 		fail := admissionregistrationv1.Fail
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {

@@ -1,0 +1,84 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// watches tells whether KICK looks at the policies of a namespace. Those of its own it tells that they manage nothing.
+func (p *Patient) watches(namespace string) bool {
+	watched := p.arguments["watch-namespaces"]
+	return watched == "" || namespace == p.Namespace || slices.Contains(strings.Split(watched, ","), namespace)
+}
+
+// policies looks for policies that a person has to mend.
+func (p *Patient) policies(ctx context.Context) {
+	var list v1alpha1.KickPolicyList
+	if err := p.Client.List(ctx, &list); err != nil {
+		p.failed(err, "the policies of all namespaces")
+		return
+	}
+	bad, outside := 0, []string{}
+	for i := range list.Items {
+		of := &list.Items[i]
+		if !p.watches(of.Namespace) {
+			outside = append(outside, of.Namespace+"/"+of.Name)
+			continue
+		}
+		stalled := meta.FindStatusCondition(of.Status.Conditions, v1alpha1.ConditionStalled)
+		if stalled != nil && stalled.Status == metav1.ConditionTrue {
+			bad++
+			p.found(Problem, "mend the policy; kubectl kick preview -f checks it before",
+				"%s/%s, %s: %s", of.Namespace, of.Name, stalled.Reason, stalled.Message)
+		}
+	}
+	if len(outside) > 0 {
+		p.found(Warning, "add the namespace to the value watchNamespaces of the chart, unless another release works there",
+			"in namespaces that this KICK does not work in: %d, the first is %s", len(outside), outside[0])
+	}
+	switch {
+	case len(list.Items) == 0:
+		p.found(Warning, "make a KickPolicy: kubectl kick preview -f shows what it would do", "there are none, so KICK does nothing")
+	case bad == 0 && len(list.Items) > len(outside):
+		p.ok("in force: all of %d", len(list.Items)-len(outside))
+	}
+}
+
+// requests looks for restarts that a person has to help.
+func (p *Patient) requests(ctx context.Context) {
+	var list v1alpha1.KickRequestList
+	if err := p.Client.List(ctx, &list); err != nil {
+		p.failed(err, "the requests of all namespaces")
+		return
+	}
+	const most = 10
+	bad, waiting := 0, 0
+	for i := range list.Items {
+		of := &list.Items[i]
+		if of.Status.Phase.Waiting() {
+			waiting++
+		}
+		stalled := meta.FindStatusCondition(of.Status.Conditions, v1alpha1.ConditionStalled)
+		if stalled == nil || stalled.Status != metav1.ConditionTrue {
+			continue
+		}
+		if bad++; bad <= most {
+			target := strings.ToLower(string(of.Spec.TargetRef.Kind)) + "/" + of.Spec.TargetRef.Name
+			p.found(Warning, fmt.Sprintf("kubectl kick explain %s -n %s", target, of.Namespace),
+				"%s in namespace %s, %s: %s", target, of.Namespace, stalled.Reason, stalled.Message)
+		}
+	}
+	if bad > most {
+		p.found(Warning, "kubectl kick status -A", "%d more need somebody's help", bad-most)
+	}
+	if bad == 0 {
+		p.ok("none needs help; waiting: %d", waiting)
+	}
+}
