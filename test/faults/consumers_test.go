@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/test/internal/poll"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -107,7 +108,7 @@ func (c consumer) rewriteThrough(ctx context.Context, server client.Client, valu
 	}
 	object := c.sourceObject("")
 	patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{%q:{"key":%q}}`, field, value))
-	return object, poll(ctx, patience, func() error { return server.Patch(ctx, object, patch) })
+	return object, poll.Until(ctx, patience, func() error { return server.Patch(ctx, object, patch) })
 }
 
 // read reads the workload.

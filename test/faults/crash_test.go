@@ -19,6 +19,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/test/internal/poll"
 )
 
 // adopt makes a namespace with a Deployment that runs and a policy, which has settled on it.
@@ -27,7 +28,7 @@ func adopt(ctx context.Context, namespace string) error {
 	if err := create(ctx, secret(namespace, "db", "before"), w, everything(namespace)); err != nil {
 		return err
 	}
-	return poll(ctx, patience, func() error { return settled(ctx, namespace, "web", "db", v1alpha1.PhaseNoLongerRequired) })
+	return poll.Until(ctx, patience, func() error { return settled(ctx, namespace, "web", "db", v1alpha1.PhaseNoLongerRequired) })
 }
 
 func adoptOnce(ctx context.Context, namespace string, round int) error {
@@ -59,7 +60,7 @@ func TestCrashMatrixOfAnAdoption(t *testing.T) {
 			if err := create(ctx, secret(namespace, "db", "before"), w); err != nil {
 				return err
 			}
-			if err := poll(ctx, patience, func() error { return rolledOut(ctx, w) }); err != nil {
+			if err := poll.Until(ctx, patience, func() error { return rolledOut(ctx, w) }); err != nil {
 				return err
 			}
 			nextSecond()
@@ -89,7 +90,7 @@ func TestCrashMatrixOfAPolicyEdit(t *testing.T) {
 			if err := changeSource(ctx, namespace, round); err != nil {
 				return err
 			}
-			return poll(ctx, patience, func() error { return waiting(ctx, reading(namespace, "web", "db"), v1alpha1.ReasonPolicySuspended) })
+			return poll.Until(ctx, patience, func() error { return waiting(ctx, reading(namespace, "web", "db"), v1alpha1.ReasonPolicySuspended) })
 		},
 		trigger: func(ctx context.Context, namespace string, _ int) error { return suspend(ctx, namespace, false) },
 		settled: webSucceeded,
@@ -120,7 +121,7 @@ func TestCrashMatrixOfARequestThatIsDeletedAfterItsTime(t *testing.T) {
 			if err := create(ctx, secret(namespace, "db", "before"), deployment(namespace, "web", "db"), everything(namespace)); err != nil {
 				return err
 			}
-			return poll(ctx, patience, func() error { return deleted(ctx, namespace) })
+			return poll.Until(ctx, patience, func() error { return deleted(ctx, namespace) })
 		},
 		trigger: changeSource, settled: deleted,
 	})
@@ -220,13 +221,13 @@ func TestCrashMatrixOfABurstInWhichOneRequestCanNeverBeCreated(t *testing.T) {
 			if err := create(ctx, objects...); err != nil {
 				return err
 			}
-			if err := poll(ctx, patience, func() error { return refused(ctx, namespace, never) }); err != nil {
+			if err := poll.Until(ctx, patience, func() error { return refused(ctx, namespace, never) }); err != nil {
 				return err
 			}
 			if err := create(ctx, everything(namespace)); err != nil {
 				return err
 			}
-			return poll(ctx, patience, func() error { return all(ctx, namespace, v1alpha1.PhaseNoLongerRequired) })
+			return poll.Until(ctx, patience, func() error { return all(ctx, namespace, v1alpha1.PhaseNoLongerRequired) })
 		},
 		settled: func(ctx context.Context, namespace string) error { return all(ctx, namespace, v1alpha1.PhaseSucceeded) },
 	})

@@ -29,13 +29,7 @@ type object = map[string]any
 // installGitOps makes the kinds known for one test.
 func installGitOps(t *testing.T) {
 	t.Helper()
-	output, err := bed.Kubectl(t.Context(), "apply", "-f", gitOpsKinds)
-	if err == nil {
-		output, err = bed.Kubectl(t.Context(), "wait", "--for=condition=Established", "crd", "--all", "--timeout=60s")
-	}
-	if err != nil {
-		t.Fatal(err, output)
-	}
+	must(t, bed.InstallCRDs(t.Context(), gitOpsKinds))
 	t.Cleanup(func() {
 		if output, err := bed.Kubectl(context.Background(), "delete", "--ignore-not-found", "-f", gitOpsKinds); err != nil {
 			t.Error(err, output)

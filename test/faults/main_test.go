@@ -19,13 +19,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/internal/poll"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-const (
-	ownNamespace = "kick-system"
-	kickUser     = "system:serviceaccount:" + ownNamespace + ":kick"
-)
+const kickUser = "system:serviceaccount:" + ownNamespace + ":kick"
 
 // The control plane that all tests share, an administrator's client to it, and the token of the manager. Each test runs
 // managers of its own, one test at a time.
@@ -143,11 +141,11 @@ func install(ctx context.Context) error {
 			return fmt.Errorf("install: %w", err)
 		}
 	}
-	if output, err := bed.Kubectl(ctx, "apply", "-f", "../../config/crd/bases", "-f", "../../config/rbac"); err != nil {
-		return fmt.Errorf("install: %w: %s", err, output)
+	if _, err := bed.Kubectl(ctx, "apply", "-f", "../../config/rbac"); err != nil {
+		return fmt.Errorf("install: %w", err)
 	}
-	if output, err := bed.Kubectl(ctx, "wait", "--for=condition=Established", "crd", "--all", "--timeout=60s"); err != nil {
-		return fmt.Errorf("install: %w: %s", err, output)
+	if err := bed.InstallCRDs(ctx, "../../config/crd/bases"); err != nil {
+		return fmt.Errorf("install: %w", err)
 	}
 	var err error
 	token, err = tokenOf(ctx, account)
@@ -224,21 +222,5 @@ const patience = 3 * time.Minute
 // eventually fails the test when a check goes on returning an error.
 func eventually(t *testing.T, check func() error) {
 	t.Helper()
-	must(t, poll(t.Context(), patience, check))
-}
-
-func poll(ctx context.Context, limit time.Duration, check func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	for {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("not in time: %w", err)
-		case <-time.After(50 * time.Millisecond):
-		}
-	}
+	must(t, poll.Until(t.Context(), patience, check))
 }

@@ -2,12 +2,9 @@ package faults
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -15,9 +12,18 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/client-go/util/cert"
+	"k8s.io/client-go/util/keyutil"
+
+	"github.com/kick-dev/kick/test/internal/kubeconfig"
+	"github.com/kick-dev/kick/test/internal/loopback"
+	"github.com/kick-dev/kick/test/internal/process"
 )
+
+const ownNamespace = "kick-system"
+
+// freePorts serves all managers, so that a stopped manager keeps its ports.
+var freePorts loopback.Ports
 
 // Manager is one replica of the manager: a process with a proxy of its own.
 type Manager struct {
@@ -27,10 +33,10 @@ type Manager struct {
 
 	path, dir, probes, metrics string
 	arguments, environment     []string
+	spawner                    *process.Spawner
 
 	mu      sync.Mutex
-	process *exec.Cmd
-	ended   chan struct{}
+	process *process.Process
 }
 
 // ManagerOptions say how to run a replica.
@@ -40,8 +46,7 @@ type ManagerOptions struct {
 	Server *rest.Config
 	Token  string
 	// Arguments beside those about ports and paths.
-	Arguments   []string
-	Environment []string
+	Arguments []string
 }
 
 // NewManager prepares a replica, which Start then runs.
@@ -52,7 +57,7 @@ func NewManager(options ManagerOptions) (*Manager, error) {
 	}
 	m := &Manager{
 		Proxy: proxy, Log: filepath.Join(options.Dir, options.Name+".log"),
-		path: options.Path, dir: filepath.Join(options.Dir, options.Name),
+		path: options.Path, dir: filepath.Join(options.Dir, options.Name), spawner: process.NewSpawner(),
 	}
 	if err := os.MkdirAll(m.dir, 0o700); err != nil {
 		return nil, err
@@ -60,120 +65,80 @@ func NewManager(options ManagerOptions) (*Manager, error) {
 	if err := writePair(m.dir); err != nil {
 		return nil, err
 	}
-	kubeconfig := filepath.Join(m.dir, "kubeconfig")
-	if err := writeKubeconfig(kubeconfig, proxy, options.Token); err != nil {
+	access := &rest.Config{Host: proxy.URL, BearerToken: options.Token, TLSClientConfig: rest.TLSClientConfig{CAData: proxy.Certificate}}
+	config := filepath.Join(m.dir, "kubeconfig")
+	if err := kubeconfig.Write(config, ownNamespace, access); err != nil {
 		return nil, err
 	}
-	ports, err := freePorts(3)
+	ports, err := freePorts.Several(3)
 	if err != nil {
 		return nil, err
 	}
-	m.probes, m.metrics = fmt.Sprintf("127.0.0.1:%d", ports[0]), fmt.Sprintf("127.0.0.1:%d", ports[1])
+	m.probes, m.metrics = loopback.Address(ports[0]), loopback.Address(ports[1])
 	m.arguments = append([]string{
 		"--namespace=" + ownNamespace, "--zap-log-level=debug", "--kube-api-qps=500", "--kube-api-burst=1000",
 		"--health-probe-bind-address=" + m.probes, "--metrics-bind-address=" + m.metrics,
 		fmt.Sprintf("--webhook-port=%d", ports[2]), "--webhook-cert-dir=" + m.dir,
 	}, options.Arguments...)
-	m.environment = append([]string{
-		"KUBECONFIG=" + kubeconfig, "HOME=" + m.dir, "TMPDIR=" + m.dir, "PATH=" + os.Getenv("PATH"),
-	}, options.Environment...)
+	m.environment = []string{"KUBECONFIG=" + config, "HOME=" + m.dir, "TMPDIR=" + m.dir, "PATH=" + os.Getenv("PATH")}
 	proxy.KillWith(m.Kill)
 	return m, nil
 }
 
-func writeKubeconfig(path string, proxy *Proxy, token string) error {
-	config := clientcmdapi.NewConfig()
-	config.Clusters["c"] = &clientcmdapi.Cluster{Server: proxy.URL, CertificateAuthorityData: proxy.Certificate}
-	config.AuthInfos["u"] = &clientcmdapi.AuthInfo{Token: token}
-	config.Contexts["c"] = &clientcmdapi.Context{Cluster: "c", AuthInfo: "u", Namespace: ownNamespace}
-	config.CurrentContext = "c"
-	return clientcmd.WriteToFile(*config, path)
-}
-
-// freePorts finds ports of the loopback interface that nobody has.
-func freePorts(n int) ([]int, error) {
-	var ports []int
-	for range n {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, fmt.Errorf("find a port: %w", err)
-		}
-		defer func() { _ = listener.Close() }()
-		ports = append(ports, listener.Addr().(*net.TCPAddr).Port)
+// writePair writes tls.crt and tls.key into a folder, like a mounted TLS Secret.
+func writePair(dir string) error {
+	chain, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", nil, nil)
+	if err != nil {
+		return fmt.Errorf("make a certificate: %w", err)
 	}
-	return ports, nil
+	return errors.Join(cert.WriteCert(filepath.Join(dir, "tls.crt"), chain), keyutil.WriteKey(filepath.Join(dir, "tls.key"), key))
 }
 
-// Start runs the manager, if it does not run.
-func (m *Manager) Start() error {
+// Start runs the manager, unless it runs already.
+func (m *Manager) Start() (err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.process != nil {
-		return nil
+	if m.process == nil || !m.process.Alive() {
+		m.process, err = m.spawner.Start(process.Spec{Path: m.path, Args: m.arguments, Env: m.environment, Dir: m.dir, Log: m.Log})
 	}
-	output, err := os.OpenFile(m.Log, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = output.Close() }()
-	process := exec.Command(m.path, m.arguments...)
-	process.Env, process.Dir, process.Stdout, process.Stderr = m.environment, m.dir, output, output
-	if err := launch(process); err != nil {
-		return fmt.Errorf("start the manager: %w", err)
-	}
-	ended := make(chan struct{})
-	m.process, m.ended = process, ended
-	go func() {
-		_ = process.Wait()
-		m.mu.Lock()
-		if m.process == process {
-			m.process = nil
-		}
-		m.mu.Unlock()
-		close(ended)
-	}()
-	return nil
+	return err
 }
 
-// Kill ends the process with SIGKILL and returns when it is gone.
-func (m *Manager) Kill() { m.end(syscall.SIGKILL) }
-
-// Stop ends the process with SIGTERM and returns when it is gone.
-func (m *Manager) Stop() { m.end(syscall.SIGTERM) }
-
-func (m *Manager) end(signal syscall.Signal) {
+// live returns the process, or nil if none runs.
+func (m *Manager) live() *process.Process {
 	m.mu.Lock()
-	process, ended := m.process, m.ended
-	m.mu.Unlock()
-	if process == nil {
-		return
+	defer m.mu.Unlock()
+	if m.process == nil || !m.process.Alive() {
+		return nil
 	}
-	_ = process.Process.Signal(syscall.SIGCONT)
-	_ = process.Process.Signal(signal)
-	select {
-	case <-ended:
-	case <-time.After(30 * time.Second):
-		_ = process.Process.Kill()
-		<-ended
+	return m.process
+}
+
+// Kill sends SIGKILL and waits until the process is gone.
+func (m *Manager) Kill() {
+	if p := m.live(); p != nil {
+		p.Kill()
+	}
+}
+
+// Stop sends SIGTERM and waits until the process is gone.
+func (m *Manager) Stop() {
+	if p := m.live(); p != nil {
+		_ = p.Resume()
+		p.Stop(30 * time.Second)
 	}
 }
 
 // Signal sends a signal to the process.
 func (m *Manager) Signal(signal syscall.Signal) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.process == nil {
-		return os.ErrProcessDone
+	if p := m.live(); p != nil {
+		return p.Signal(signal)
 	}
-	return m.process.Process.Signal(signal)
+	return os.ErrProcessDone
 }
 
-// Running tells whether the process lives; a stopped one does.
-func (m *Manager) Running() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.process != nil
-}
+// Running reports whether the process lives. A paused process does.
+func (m *Manager) Running() bool { return m.live() != nil }
 
 // Ready asks the readiness probe and returns why it is not, if so.
 func (m *Manager) Ready(ctx context.Context) error { return m.probe(ctx, "/readyz") }
@@ -184,20 +149,7 @@ func (m *Manager) Alive(ctx context.Context) error { return m.probe(ctx, "/healt
 func (m *Manager) probe(ctx context.Context, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+m.probes+path+"?verbose=1", http.NoBody)
-	if err != nil {
-		return err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = response.Body.Close() }()
-	if response.StatusCode != http.StatusOK {
-		body, _ := io.ReadAll(response.Body)
-		return fmt.Errorf("%s says %s", path, body)
-	}
-	return nil
+	return loopback.Probe(ctx, "http://"+m.probes+path+"?verbose=1", nil)
 }
 
 // Logged returns what the manager has written since an offset that LogSize gave.
@@ -230,6 +182,6 @@ func (m *Manager) Panicked() string {
 
 // Close ends the process and its proxy.
 func (m *Manager) Close() {
-	m.Kill()
+	m.spawner.Close()
 	m.Proxy.Close()
 }

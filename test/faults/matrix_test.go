@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kick-dev/kick/test/internal/poll"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -213,7 +214,7 @@ func (m *matrix) once(l *lane, plan *Plan) error {
 	if err := m.of.trigger(ctx, l.namespace, l.round); err != nil {
 		return fmt.Errorf("trigger: %w", err)
 	}
-	err = poll(ctx, patience, func() error {
+	err = poll.Until(ctx, patience, func() error {
 		if plan != nil && plan.Fault.kills() && plan.Fired() {
 			if err := m.manager.Start(); err != nil {
 				return err

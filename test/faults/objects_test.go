@@ -18,6 +18,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/test/internal/poll"
 )
 
 // namespaces numbers the namespaces.
@@ -69,7 +70,7 @@ func everything(namespace string) *v1alpha1.KickPolicy {
 
 func create(ctx context.Context, objects ...client.Object) error {
 	for _, object := range objects {
-		err := poll(ctx, patience, func() error {
+		err := poll.Until(ctx, patience, func() error {
 			err := k8s.Create(ctx, object)
 			if apierrors.IsAlreadyExists(err) {
 				return nil // An answer got lost on a slow machine.
@@ -86,7 +87,7 @@ func create(ctx context.Context, objects ...client.Object) error {
 // rewrite gives a Secret a new value and returns when the API server had it.
 func rewrite(ctx context.Context, namespace, name, value string) error {
 	patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"stringData":{"key":%q}}`, value))
-	return poll(ctx, patience, func() error {
+	return poll.Until(ctx, patience, func() error {
 		return k8s.Patch(ctx, &corev1.Secret{ObjectMeta: named(namespace, name)}, patch)
 	})
 }

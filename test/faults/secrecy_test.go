@@ -7,11 +7,9 @@ import (
 	"crypto/sha1" //nolint:gosec // What is looked for is a leak of it.
 	"crypto/sha256"
 	"crypto/sha512"
-	"crypto/tls"
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -20,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/internal/loopback"
 )
 
 // hashes finds unkeyed hashes of guessable values in a text: the beginnings of md5, sha1, sha256 and sha512, in hex and
@@ -147,19 +146,11 @@ func corpus(t *testing.T, m *Manager) map[string]string {
 // scrape reads the metrics of a manager as an administrator.
 func scrape(t *testing.T, m *Manager) string {
 	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+m.metrics+"/metrics", http.NoBody)
+	header := http.Header{"Authorization": {"Bearer " + bed.RESTConfig().BearerToken}}
+	status, page, err := loopback.Get(t.Context(), "https://"+m.metrics+"/metrics", header)
 	must(t, err)
-	request.Header.Set("Authorization", "Bearer "+bed.RESTConfig().BearerToken)
-	// The manager makes the certificate of its metrics by itself.
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // see above
-	defer client.CloseIdleConnections()
-	response, err := client.Do(request)
-	must(t, err)
-	defer func() { _ = response.Body.Close() }()
-	body, err := io.ReadAll(response.Body)
-	must(t, err)
-	if response.StatusCode != http.StatusOK || !strings.Contains(string(body), "kick_") {
-		t.Fatalf("the metrics are not served: %s %s", response.Status, body)
+	if status != http.StatusOK || !strings.Contains(page, "kick_") {
+		t.Fatalf("the manager serves no metrics: %d %s", status, page)
 	}
-	return string(body)
+	return page
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/test/internal/poll"
 )
 
 func ledgerOf(ctx context.Context, namespace string) (*v1alpha1.KickLedger, error) {
@@ -25,7 +26,7 @@ func ledgerOf(ctx context.Context, namespace string) (*v1alpha1.KickLedger, erro
 // editLedger changes the ledger of a namespace, whoever writes it meanwhile.
 func editLedger(edit func(*v1alpha1.KickLedger)) func(context.Context, string) error {
 	return func(ctx context.Context, namespace string) error {
-		return poll(ctx, patience, func() error {
+		return poll.Until(ctx, patience, func() error {
 			object, err := ledgerOf(ctx, namespace)
 			if err != nil {
 				return err

@@ -6,22 +6,20 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"sync/atomic"
 	"time"
 
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/test/internal/loopback"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -93,20 +91,12 @@ func (c *calls) stop() []error {
 func renew(ctx context.Context, home string) *x509.Certificate {
 	GinkgoHelper()
 	before := storedCertificate(ctx, home)
-	certificate := &unstructured.Unstructured{}
-	certificate.SetAPIVersion("cert-manager.io/v1")
-	certificate.SetKind("Certificate")
-	certificate.SetNamespace(home)
-	certificate.SetName(release + "-webhook")
+	certificate := &certmanagerv1.Certificate{ObjectMeta: metav1.ObjectMeta{Namespace: home, Name: release + "-webhook"}}
 	Eventually(func(g Gomega) {
 		g.Expect(k8s.Get(ctx, client.ObjectKeyFromObject(certificate), certificate)).To(Succeed())
-		conditions, _, err := unstructured.NestedSlice(certificate.Object, "status", "conditions")
-		g.Expect(err).NotTo(HaveOccurred())
-		conditions = append(conditions, map[string]any{
-			"type": "Issuing", "status": "True", "reason": "ManuallyTriggered", "message": "renewed by a test",
-			"lastTransitionTime": time.Now().UTC().Format(time.RFC3339),
+		certificate.Status.Conditions = append(certificate.Status.Conditions, certmanagerv1.CertificateCondition{
+			Type: certmanagerv1.CertificateConditionIssuing, Status: "True", Reason: "ManuallyTriggered", LastTransitionTime: new(metav1.Now()),
 		})
-		g.Expect(unstructured.SetNestedSlice(certificate.Object, conditions, "status", "conditions")).To(Succeed())
 		g.Expect(k8s.Status().Update(ctx, certificate)).To(Succeed())
 	}).WithContext(ctx).Should(Succeed())
 
@@ -122,11 +112,7 @@ func storedCertificate(ctx context.Context, home string) *x509.Certificate {
 	GinkgoHelper()
 	stored := &corev1.Secret{}
 	Expect(k8s.Get(ctx, client.ObjectKey{Namespace: home, Name: release + "-webhook-cert"}, stored)).To(Succeed())
-	block, _ := pem.Decode(stored.Data[corev1.TLSCertKey])
-	Expect(block).NotTo(BeNil())
-	certificate, err := x509.ParseCertificate(block.Bytes)
-	Expect(err).NotTo(HaveOccurred())
-	return certificate
+	return pair{certificate: stored.Data[corev1.TLSCertKey]}.leaf()
 }
 
 // servedBy is the certificate that a Pod shows to an API server that trusts these CAs.
@@ -176,16 +162,6 @@ func checks(ctx context.Context, home string) (string, error) {
 	if len(running) != 1 {
 		return "", fmt.Errorf("%d Pods, want one", len(running))
 	}
-	url := fmt.Sprintf("http://127.0.0.1:%d/readyz?verbose=1", running[0].Ports[healthPort])
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return "", err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = response.Body.Close() }()
-	text, err := io.ReadAll(response.Body)
-	return string(text), err
+	_, page, err := loopback.Get(ctx, "http://"+loopback.Address(running[0].Ports[healthPort])+"/readyz?verbose=1", nil)
+	return page, err
 }

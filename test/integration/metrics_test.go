@@ -4,9 +4,6 @@ package integration
 
 import (
 	"context"
-	"crypto/tls"
-	"fmt"
-	"io"
 	"net/http"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -16,6 +13,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kick-dev/kick/test/internal/loopback"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -30,18 +28,10 @@ func scrape(ctx context.Context, process testbed.PodProcess) string {
 // askForMetrics asks one replica for its metrics with a header of authorization, and returns what it answers.
 func askForMetrics(ctx context.Context, process testbed.PodProcess, authorization string) (status int, page string) {
 	GinkgoHelper()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("https://127.0.0.1:%d/metrics", process.Ports[8443]), nil)
+	url := "https://" + loopback.Address(process.Ports[8443]) + "/metrics"
+	status, page, err := loopback.Get(ctx, url, http.Header{"Authorization": {authorization}})
 	Expect(err).NotTo(HaveOccurred())
-	request.Header.Set("Authorization", authorization)
-	// The certificate of the metrics endpoint is made by the manager itself.
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
-	defer client.CloseIdleConnections()
-	response, err := client.Do(request)
-	Expect(err).NotTo(HaveOccurred())
-	defer func() { _ = response.Body.Close() }()
-	body, err := io.ReadAll(response.Body)
-	Expect(err).NotTo(HaveOccurred())
-	return response.StatusCode, string(body)
+	return status, page
 }
 
 var _ = Describe("Whoever reads the metrics", func() {

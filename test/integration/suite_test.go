@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -56,6 +57,7 @@ var _ = BeforeSuite(func(ctx context.Context) {
 	EnforceDefaultTimeoutsWhenUsingContexts()
 
 	Expect(v1alpha1.AddToScheme(clientgoscheme.Scheme)).To(Succeed())
+	Expect(certmanagerv1.AddToScheme(clientgoscheme.Scheme)).To(Succeed())
 	startTestbed(ctx)
 	DeferCleanup(stopTestbed)
 

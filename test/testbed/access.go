@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"github.com/kick-dev/kick/test/internal/kubeconfig"
 	"github.com/kick-dev/kick/test/testbed/internal/client"
 )
 
@@ -80,7 +81,7 @@ func (t *Testbed) writeKubeconfigs() error {
 		if user == userAdmin {
 			path = t.Kubeconfig()
 		}
-		if err := t.credentials.writeKubeconfig(path, user, t.server); err != nil {
+		if err := kubeconfig.Write(path, "", t.configOf(user)); err != nil {
 			return err
 		}
 	}

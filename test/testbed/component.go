@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kick-dev/kick/test/testbed/internal/loopback"
-	"github.com/kick-dev/kick/test/testbed/internal/process"
+	"github.com/kick-dev/kick/test/internal/loopback"
+	"github.com/kick-dev/kick/test/internal/process"
 )
 
 // Names of the components of a testbed.
@@ -157,7 +157,7 @@ func (t *Testbed) boot(ctx context.Context, name string, ports int, plan func(po
 	var err error
 	for range attempts {
 		var chosen []int
-		if chosen, err = t.freePorts(ports); err != nil {
+		if chosen, err = t.ports.Several(ports); err != nil {
 			return err
 		}
 		component := t.newComponent(name, plan(chosen))
@@ -190,15 +190,9 @@ func (t *Testbed) newComponent(name string, l launch) *Component {
 	}
 }
 
-func (t *Testbed) freePorts(n int) ([]int, error) {
-	ports := make([]int, n)
-	for i := range ports {
-		var err error
-		if ports[i], err = t.ports.Free(); err != nil {
-			return nil, err
-		}
-	}
-	return ports, nil
+// healthy returns a check of a health endpoint.
+func healthy(url string) func(context.Context) error {
+	return func(ctx context.Context) error { return loopback.Probe(ctx, url, nil) }
 }
 
 func fileSize(path string) int64 {

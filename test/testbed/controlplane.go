@@ -4,11 +4,14 @@ import (
 	"context"
 	_ "embed"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
 
 	"k8s.io/client-go/rest"
+
+	"github.com/kick-dev/kick/test/internal/loopback"
 )
 
 const (
@@ -174,11 +177,5 @@ func servingArguments(kubeconfig string, port int) []string {
 
 // apiServerReady asks as the admin, which also proves that tokens work.
 func (t *Testbed) apiServerReady(ctx context.Context, server string) error {
-	config := t.configOf(userAdmin)
-	config.Host = server
-	client, err := rest.HTTPClientFor(config)
-	if err != nil {
-		return err
-	}
-	return get(ctx, client, server+"/readyz")
+	return loopback.Probe(ctx, server+"/readyz", http.Header{"Authorization": {"Bearer " + t.credentials.tokens[userAdmin]}})
 }

@@ -1,23 +1,17 @@
 package testbed
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/hex"
 	"encoding/pem"
+	"errors"
 	"fmt"
-	"math/big"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/client-go/util/cert"
+	"k8s.io/client-go/util/keyutil"
 )
 
 // The users of a testbed. Parts of the control plane have the names and rights
@@ -70,68 +64,31 @@ func newCredentials(dir string) (*credentials, error) {
 	return c, nil
 }
 
+// createCertificates creates the API server's certificate and the CA that signs it.
 func (c *credentials) createCertificates() error {
-	caKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	chain, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", []net.IP{net.ParseIP(kubernetesServiceIP)},
+		[]string{"localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc"})
 	if err != nil {
 		return err
 	}
-	ca := certificateTemplate("testbed-ca", 1)
-	ca.IsCA, ca.BasicConstraintsValid = true, true
-	ca.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature
-	caDER, err := x509.CreateCertificate(rand.Reader, ca, ca, caKey.Public(), caKey)
-	if err != nil {
-		return err
-	}
-	serverKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return err
-	}
-	server := certificateTemplate("kube-apiserver", 2)
-	server.KeyUsage = x509.KeyUsageDigitalSignature
-	server.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
-	server.IPAddresses = []net.IP{net.ParseIP("127.0.0.1"), net.ParseIP(kubernetesServiceIP)}
-	server.DNSNames = []string{"localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc"}
-	serverDER, err := x509.CreateCertificate(rand.Reader, server, ca, serverKey.Public(), caKey)
-	if err != nil {
-		return err
-	}
-	c.caPEM = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: caDER})
-	if err := os.WriteFile(c.caFile(), c.caPEM, 0o644); err != nil {
-		return err
-	}
-	if err := writePEM(c.serverCertFile(), "CERTIFICATE", serverDER); err != nil {
-		return err
-	}
-	return writeKey(c.serverKeyFile(), serverKey)
-}
-
-func certificateTemplate(name string, serial int64) *x509.Certificate {
-	now := time.Now()
-	return &x509.Certificate{
-		SerialNumber: big.NewInt(serial),
-		Subject:      pkix.Name{CommonName: name},
-		NotBefore:    now.Add(-time.Hour),
-		NotAfter:     now.AddDate(1, 0, 0),
-	}
+	_, c.caPEM = pem.Decode(chain) // The CA follows the server's certificate.
+	return errors.Join(
+		cert.WriteCert(c.caFile(), c.caPEM), cert.WriteCert(c.serverCertFile(), chain), keyutil.WriteKey(c.serverKeyFile(), key))
 }
 
 // createServiceAccountKey creates the key that signs service account tokens.
 func (c *credentials) createServiceAccountKey() error {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, err := keyutil.MakeEllipticPrivateKeyPEM()
 	if err != nil {
 		return err
 	}
-	return writeKey(c.serviceAccountFile(), key)
+	return keyutil.WriteKey(c.serviceAccountFile(), key)
 }
 
 func (c *credentials) createTokens() error {
 	var file strings.Builder
 	for user, groups := range groupsOf {
-		token := make([]byte, 16)
-		if _, err := rand.Read(token); err != nil {
-			return err
-		}
-		c.tokens[user] = hex.EncodeToString(token)
+		c.tokens[user] = rand.Text()
 		fmt.Fprintf(&file, "%s,%s,%s", c.tokens[user], user, user)
 		if len(groups) > 0 {
 			fmt.Fprintf(&file, ",%q", strings.Join(groups, ","))
@@ -139,29 +96,4 @@ func (c *credentials) createTokens() error {
 		fmt.Fprintln(&file)
 	}
 	return os.WriteFile(c.tokenFile(), []byte(file.String()), 0o600)
-}
-
-// writeKubeconfig writes the file that lets a user talk to a server.
-func (c *credentials) writeKubeconfig(path, user, server string) error {
-	config := clientcmdapi.NewConfig()
-	config.Clusters["testbed"] = &clientcmdapi.Cluster{Server: server, CertificateAuthorityData: c.caPEM}
-	config.AuthInfos[user] = &clientcmdapi.AuthInfo{Token: c.tokens[user]}
-	config.Contexts["testbed"] = &clientcmdapi.Context{Cluster: "testbed", AuthInfo: user}
-	config.CurrentContext = "testbed"
-	if err := clientcmd.WriteToFile(*config, path); err != nil {
-		return fmt.Errorf("write kubeconfig of %s: %w", user, err)
-	}
-	return nil
-}
-
-func writeKey(path string, key *ecdsa.PrivateKey) error {
-	der, err := x509.MarshalECPrivateKey(key)
-	if err != nil {
-		return err
-	}
-	return writePEM(path, "EC PRIVATE KEY", der)
-}
-
-func writePEM(path, kind string, der []byte) error {
-	return os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600)
 }

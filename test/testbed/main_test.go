@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kick-dev/kick/test/internal/poll"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -80,7 +81,7 @@ func buildExecutables(ctx context.Context, dir string) error {
 		shared.manager: "./testdata/manager",
 		shared.command: "./cmd/testbed",
 	} {
-		if out, err := exec.Command("go", "build", "-o", output, source).CombinedOutput(); err != nil {
+		if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", output, source).CombinedOutput(); err != nil {
 			return fmt.Errorf("build %s: %w: %s", source, err, out)
 		}
 	}
@@ -93,16 +94,8 @@ const patience = 60 * time.Second
 // eventually fails the test when check goes on returning an error.
 func eventually(t *testing.T, check func() error) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("not in time: %v", err)
-		}
-		time.Sleep(50 * time.Millisecond)
+	if err := poll.Until(t.Context(), patience, check); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -4,18 +4,20 @@ import (
 	"context"
 	"embed"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/kick-dev/kick/test/internal/poll"
 )
 
 //go:embed stages/*.yaml
@@ -151,38 +153,31 @@ func (t *Testbed) awaitCluster(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
-	for {
-		missing := t.missing(ctx, client)
-		if missing == "" {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for the cluster: %s: %w; see the logs in %s", missing, ctx.Err(), t.logDir())
-		case <-time.After(pollInterval):
-		}
+	if err := poll.Until(ctx, bootTimeout, func() error { return t.checkCluster(ctx, client) }); err != nil {
+		return fmt.Errorf("wait for the cluster: %w; see the logs in %s", err, t.logDir())
 	}
+	return nil
 }
 
-// missing names something that is not ready yet.
-func (t *Testbed) missing(ctx context.Context, client kubernetes.Interface) string {
+// checkCluster returns an error until the default service account exists and all Nodes take Pods.
+func (t *Testbed) checkCluster(ctx context.Context, client kubernetes.Interface) error {
 	_, err := client.CoreV1().ServiceAccounts(metav1.NamespaceDefault).Get(ctx, "default", metav1.GetOptions{})
 	if err != nil {
-		return err.Error()
+		return err
 	}
 	nodes, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return err.Error()
+		return err
 	}
 	if len(nodes.Items) < t.options.Nodes {
-		return "not all Nodes are there"
+		return errors.New("some Nodes are missing")
 	}
 	for _, node := range nodes.Items {
 		if !schedulable(&node) {
-			return fmt.Sprintf("Node %s is not ready", node.Name)
+			return fmt.Errorf("the Node %s is not ready", node.Name)
 		}
 	}
-	return ""
+	return nil
 }
 
 func schedulable(node *corev1.Node) bool {

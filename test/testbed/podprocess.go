@@ -5,8 +5,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/kick-dev/kick/test/internal/process"
 	"github.com/kick-dev/kick/test/testbed/internal/kubelet"
-	"github.com/kick-dev/kick/test/testbed/internal/process"
 )
 
 // PodProcess is a container that runs as a process.

@@ -14,10 +14,10 @@ import (
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/kick-dev/kick/test/internal/loopback"
+	"github.com/kick-dev/kick/test/internal/process"
 	"github.com/kick-dev/kick/test/testbed/internal/egress"
 	"github.com/kick-dev/kick/test/testbed/internal/kubelet"
-	"github.com/kick-dev/kick/test/testbed/internal/loopback"
-	"github.com/kick-dev/kick/test/testbed/internal/process"
 )
 
 // Testbed is a running control plane.

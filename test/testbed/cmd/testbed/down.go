@@ -2,11 +2,11 @@ package main
 
 import (
 	"context"
-	"flag"
 	"fmt"
-	"path/filepath"
 	"syscall"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/kick-dev/kick/test/testbed"
 )
@@ -20,13 +20,7 @@ const (
 
 // down stops the testbed in a folder, if there is one.
 func down(ctx context.Context, arguments []string) error {
-	var dir string
-	flags := flag.NewFlagSet("down", flag.ContinueOnError)
-	addDir(flags, &dir)
-	if err := parse(flags, arguments); err != nil {
-		return err
-	}
-	dir, err := filepath.Abs(dir)
+	dir, err := parseDir("down", arguments)
 	if err != nil {
 		return err
 	}
@@ -51,16 +45,8 @@ func down(ctx context.Context, arguments []string) error {
 
 // awaitGone waits until no process of the testbed is alive.
 func awaitGone(ctx context.Context, dir string, patience time.Duration) bool {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	for {
-		if _, running, err := testbed.Owner(dir); err == nil && !running {
-			return true
-		}
-		select {
-		case <-ctx.Done():
-			return false
-		case <-time.After(50 * time.Millisecond):
-		}
-	}
+	return wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, patience, true, func(context.Context) (bool, error) {
+		_, running, err := testbed.Owner(dir)
+		return err == nil && !running, nil
+	}) == nil
 }

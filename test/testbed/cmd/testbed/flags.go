@@ -92,3 +92,14 @@ func parse(flags *flag.FlagSet, arguments []string) error {
 	}
 	return nil
 }
+
+// parseDir parses the arguments of a command whose only flag is --dir, and returns the absolute path.
+func parseDir(command string, arguments []string) (string, error) {
+	var dir string
+	flags := flag.NewFlagSet(command, flag.ContinueOnError)
+	addDir(flags, &dir)
+	if err := parse(flags, arguments); err != nil {
+		return "", err
+	}
+	return filepath.Abs(dir)
+}

@@ -3,10 +3,8 @@ package main
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -19,13 +17,7 @@ import (
 // status shows what runs in a folder; it fails when that is not a healthy
 // testbed.
 func status(ctx context.Context, arguments []string) error {
-	var dir string
-	flags := flag.NewFlagSet("status", flag.ContinueOnError)
-	addDir(flags, &dir)
-	if err := parse(flags, arguments); err != nil {
-		return err
-	}
-	dir, err := filepath.Abs(dir)
+	dir, err := parseDir("status", arguments)
 	if err != nil {
 		return err
 	}

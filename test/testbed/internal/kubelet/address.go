@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/kick-dev/kick/test/testbed/internal/loopback"
+	"github.com/kick-dev/kick/test/internal/loopback"
 )
 
 // addressBook gives each Pod an IP of 10.244.0.0/16, and knows which loopback

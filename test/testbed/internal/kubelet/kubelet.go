@@ -17,8 +17,8 @@ import (
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/kick-dev/kick/test/testbed/internal/loopback"
-	"github.com/kick-dev/kick/test/testbed/internal/process"
+	"github.com/kick-dev/kick/test/internal/loopback"
+	"github.com/kick-dev/kick/test/internal/process"
 )
 
 // Launch is what a hook may change about a container before it starts.

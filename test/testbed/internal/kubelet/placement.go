@@ -11,8 +11,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kick-dev/kick/test/testbed/internal/loopback"
-	"github.com/kick-dev/kick/test/testbed/internal/process"
+	"github.com/kick-dev/kick/test/internal/loopback"
+	"github.com/kick-dev/kick/test/internal/process"
 )
 
 // processSpec translates a container to a process: paths below its mounts become

@@ -2,7 +2,6 @@ package kubelet
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"net"
 	"net/http"
@@ -12,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/kick-dev/kick/test/testbed/internal/loopback"
+	"github.com/kick-dev/kick/test/internal/loopback"
 )
 
 // eagerInterval is the time between readiness probes of a container that is not
@@ -141,35 +140,17 @@ func (c *container) check(ctx context.Context, probe *corev1.Probe) error {
 	}
 }
 
-// prober does not check certificates and keeps no connections, like a kubelet.
-var prober = &http.Client{Transport: &http.Transport{
-	TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
-	DisableKeepAlives: true,
-}}
-
 func (c *container) checkHTTP(ctx context.Context, action *corev1.HTTPGetAction) error {
 	scheme := strings.ToLower(string(action.Scheme))
 	if scheme == "" {
 		scheme = "http"
 	}
 	url := fmt.Sprintf("%s://%s/%s", scheme, c.address(action.Port), strings.TrimPrefix(action.Path, "/"))
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return err
-	}
-	request.Header.Set("User-Agent", "kube-probe/testbed")
+	headers := http.Header{"User-Agent": {"kube-probe/testbed"}}
 	for _, header := range action.HTTPHeaders {
-		request.Header.Add(header.Name, header.Value)
+		headers.Add(header.Name, header.Value)
 	}
-	response, err := prober.Do(request)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = response.Body.Close() }()
-	if response.StatusCode < 200 || response.StatusCode >= 400 {
-		return fmt.Errorf("probe %s: %s", url, response.Status)
-	}
-	return nil
+	return loopback.Probe(ctx, url, headers)
 }
 
 // address finds the loopback address of a port, given by number or name.

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/kick-dev/kick/test/testbed/internal/process"
+	"github.com/kick-dev/kick/test/internal/process"
 )
 
 // Running is a container that was started as a process.

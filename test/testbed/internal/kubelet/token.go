@@ -3,15 +3,15 @@ package kubelet
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/client-go/rest"
+
+	"github.com/kick-dev/kick/test/internal/kubeconfig"
 )
 
 // tokenMount is where Pods find the token of their service account.
@@ -79,19 +79,8 @@ func (c *container) kubeconfig(server string) (path string, err error) {
 	if !ok {
 		return "", nil
 	}
-	config := clientcmdapi.NewConfig()
-	config.Clusters["cluster"] = &clientcmdapi.Cluster{
-		Server:               server,
-		CertificateAuthority: filepath.Join(mount, "ca.crt"),
-	}
-	config.AuthInfos["pod"] = &clientcmdapi.AuthInfo{TokenFile: filepath.Join(mount, "token")}
-	config.Contexts["pod"] = &clientcmdapi.Context{
-		Cluster: "cluster", AuthInfo: "pod", Namespace: c.worker.pod.Load().Namespace,
-	}
-	config.CurrentContext = "pod"
+	access := &rest.Config{Host: server, BearerTokenFile: filepath.Join(mount, "token")}
+	access.CAFile = filepath.Join(mount, "ca.crt")
 	path = filepath.Join(c.worker.dir, c.spec.Name+".kubeconfig")
-	if err := clientcmd.WriteToFile(*config, path); err != nil {
-		return "", fmt.Errorf("write kubeconfig: %w", err)
-	}
-	return path, os.Chmod(path, 0o600)
+	return path, kubeconfig.Write(path, c.worker.pod.Load().Namespace, access)
 }

@@ -1,4 +1,4 @@
-// Package loopback hands out free TCP ports of the loopback interface.
+// Package loopback hands out free TCP ports of the loopback interface and asks the processes that listen there.
 package loopback
 
 import (
@@ -39,6 +39,18 @@ func (p *Ports) Free() (int, error) {
 		}
 	}
 	return 0, errors.New("no free loopback port found")
+}
+
+// Several returns n free ports.
+func (p *Ports) Several(n int) ([]int, error) {
+	ports := make([]int, n)
+	for i := range ports {
+		var err error
+		if ports[i], err = p.Free(); err != nil {
+			return nil, err
+		}
+	}
+	return ports, nil
 }
 
 // Release gives ports back.
