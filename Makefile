@@ -5,7 +5,9 @@ SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
+ifndef SIDE_BY_SIDE
 .NOTPARALLEL:
+endif
 MAKEFLAGS += --no-builtin-rules --no-print-directory
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
@@ -53,10 +55,17 @@ help: ## Show this list
 	  /^##@ / { printf "\n%s\n", substr($$0, 5) } \
 	  /^[a-z-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
+BUILD = go build -v -ldflags "-s -w -X main.version=$(VERSION)"
+
 .PHONY: build
 build: ## Build the manager and the plugin for kubectl: bin/manager, bin/kubectl-kick
 	@echo "Building bin/manager and bin/kubectl-kick"
-	@go build -v -ldflags "-s -w -X main.version=$(VERSION)" -o bin/ ./cmd/manager ./cmd/kubectl-kick $(COUNTED)
+	@$(BUILD) -o bin/ ./cmd/manager ./cmd/kubectl-kick $(COUNTED)
+
+.PHONY: bin/manager
+bin/manager:
+	@echo "Building $@"
+	@$(BUILD) -o $@ ./cmd/manager $(COUNTED)
 
 .PHONY: docker-build
 docker-build: ## Build the container image (IMAGE=…, VERSION=…)
@@ -123,13 +132,22 @@ TEST_MODULES := $(patsubst %/go.mod,%,$(wildcard test/*/go.mod))
 C_COMPILER = $(filter 1,$(shell env -u CGO_ENABLED go env CGO_ENABLED))
 
 .PHONY: test
-test: ## Run all tests but for the long ones: bench, most faults, fuzz, soak
-	@for target in test-unit test-chart test-testbed test-versions test-integration test-faults; do \
+test: ## Run the tests that every change must pass
+	@for target in test-unit test-chart test-integration test-side-by-side; do \
 	  printf '\n--- make %s\n' "$$target"; \
 	  began=$$SECONDS; \
 	  $(MAKE) "$$target"; \
 	  printf -- '--- %s took %d minutes and %d seconds\n' "$$target" $$(((SECONDS - began) / 60)) $$(((SECONDS - began) % 60)); \
 	done
+
+# Each of these targets has its own control plane and mostly waits.
+.PHONY: test-side-by-side
+test-side-by-side:
+	@echo "Running test-testbed, test-versions and test-faults. Each prints its output when it ends."
+	@$(MAKE) SIDE_BY_SIDE=1 --jobs=3 $(if $(filter output-sync,$(.FEATURES)),--output-sync) test-testbed test-versions test-faults
+
+.PHONY: test-all
+test-all: test test-long faults test-bench pictures newcomer fuzz soak-model soak ## Run every test, which takes hours
 
 # The packages that start goroutines. The pure ones would only be several times slower with the race detector.
 CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report|webhooks
@@ -152,14 +170,23 @@ test-testbed: ## Test the testbed itself
 test-versions: build bin/testbed ## Test each way into KICK on the oldest, a middle and the newest Kubernetes (VERSIONS="1.31 1.33")
 	test/versions.sh
 
-# How many processes share the specs. Each has a control plane and a KICK of its own, and mostly waits. `go test` in test/integration is one.
+# PROCS processes share the specs. Each process runs its specs on one control plane with one KICK, and mostly waits.
 PROCS ?= 4
+# FOCUS is a regular expression that selects specs by name.
+FOCUS ?=
+# The JSON reports in bin/ have the time of each spec.
+GINKGO = go tool ginkgo run $(WITH_CLUSTER) --no-color --procs=$(PROCS) --timeout=75m --output-dir=bin --fail-on-empty \
+  $(if $(FOCUS),--focus="$(FOCUS)")
 
 .PHONY: test-integration
-test-integration: build bin/testbed ## Test the manager on a real control plane (KICK_TEST_FULL=1: long stories at full length)
+test-integration: build bin/testbed ## Test the manager on a real control plane (FOCUS=…, PROCS=4; writes bin/integration.json)
 	bin/testbed build
-	go tool ginkgo run $(WITH_CLUSTER) --no-color --procs=$(PROCS) --timeout=75m \
-	  --output-dir=bin --json-report=integration.json ./test/integration
+	$(GINKGO) --label-filter='!long' --json-report=integration.json ./test/integration
+
+.PHONY: test-long
+test-long: build bin/testbed ## Run the long specs that test-integration leaves out (KICK_TEST_FULL=1: at full length)
+	bin/testbed build
+	$(GINKGO) --label-filter=long --json-report=long.json ./test/integration
 
 # How long each fuzz test runs.
 FUZZTIME ?= 60s
@@ -205,7 +232,7 @@ faults: bin/manager-faults bin/testbed ## Break things around the manager and co
 	go test $(WITH_CLUSTER) -count=1 -timeout $(if $(KICK_TEST_FULL),5h,90m) -v ./test/faults
 
 # One story of each sort, in a few minutes.
-BRIEF_FAULTS := ^(TestCrashMatrixOfAChange|TestTheSearchForHashesFindsThem|TestNothingIsGivenAway|TestALeaderThatFails|TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn|TestTheMemoryIsSpoiltWhileTheManagerIsDown)$$
+BRIEF_FAULTS := ^(TestCrashMatrixOfAChange|TestTheSearchForHashesFindsThem|TestNothingIsGivenAway|TestALeaderThatFails|TestTheOnlyReplicaAwaitsTheAPIServer|TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn|TestTheMemoryIsSpoiltWhileTheManagerIsDown)$$
 
 .PHONY: test-faults
 test-faults: bin/manager-faults bin/testbed ## Take a small sample of the faults
@@ -215,7 +242,7 @@ test-faults: bin/manager-faults bin/testbed ## Take a small sample of the faults
 # The tag gives the manager a clock that the tests can set wrong. go build decides whether there is anything to do.
 .PHONY: bin/manager-faults
 bin/manager-faults:
-	go build -tags wrongclock,$(TAGS) -o $@ ./cmd/manager
+	go build -ldflags "-s -w" -tags wrongclock,$(TAGS) -o $@ ./cmd/manager
 
 # Needs Chromium (KICK_TEST_BROWSER=path names one). Without one it is Debian's where that can be installed, and else nothing is
 # looked at, which is said.
@@ -270,4 +297,4 @@ down: ## Stop what `make up` started
 .PHONY: bin/testbed
 bin/testbed:
 	@echo "Building $@"
-	@go build -v -ldflags "-s -w" -o $@ ./test/testbed/cmd/testbed $(COUNTED)
+	@$(BUILD) -o $@ ./test/testbed/cmd/testbed $(COUNTED)

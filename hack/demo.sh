@@ -142,7 +142,7 @@ rolled_out() {
 }
 
 step "Building KICK (the first time takes some minutes)"
-make build bin/testbed
+make bin/manager bin/testbed
 
 step "Starting etcd, the Kubernetes control plane, simulated nodes and cert-manager (the first time, they are fetched and built)"
 bin/testbed up --dir "$dir" --cert-manager --image "ghcr.io/kick-dev/kick=$PWD/bin/manager"

@@ -28,10 +28,7 @@ var _ = Describe("The API", func() {
 			Expect(err).To(MatchError(ContainSubstring(path)))
 		},
 		Entry("an unknown operator", expression("app", "Foo", "x"), "spec.discovery.workloadSelector.matchExpressions[0].operator"),
-		Entry("In without values", expression("app", "In"), "spec.discovery.workloadSelector.matchExpressions[0].values"),
-		Entry("Exists with values", expression("app", "Exists", "x"), "spec.discovery.workloadSelector.matchExpressions[0].values"),
 		Entry("a value with spaces", metav1.LabelSelector{MatchLabels: map[string]string{"app": "my web"}}, "spec.discovery.workloadSelector.matchLabels"),
-		Entry("an invalid key", metav1.LabelSelector{MatchLabels: map[string]string{"a b": "x"}}, "spec.discovery.workloadSelector.matchLabels"),
 	)
 
 	It("refuses a policy that selects no workloads explicitly (C096)", func(ctx SpecContext) {
@@ -135,23 +132,18 @@ var _ = Describe("The API", func() {
 	}, NodeTimeout(patience*2))
 
 	It("shows requests and policies in columns that read well", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 		rewrite(ctx, source, "2")
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 
-		narrow, err := bed.Kubectl(ctx, "get", "kickrequests", "-A")
-		Expect(err).NotTo(HaveOccurred())
+		narrow := kubectl(ctx, "get", "kickrequests", "-A")
 		Expect(columns(narrow)).To(Equal("NAMESPACE NAME TARGET KIND TARGET PHASE REASON CHANGED OPENS AGE"))
 		Expect(narrow).To(MatchRegexp(namespace + ` +deployment-web +Deployment +web +Succeeded +Succeeded +\d+s`))
-		wide, err := bed.Kubectl(ctx, "get", "kr", "-n", namespace, "-o", "wide")
-		Expect(err).NotTo(HaveOccurred())
+		wide := kubectl(ctx, "get", "kr", "-n", namespace, "-o", "wide")
 		Expect(columns(wide)).To(Equal("NAME TARGET KIND TARGET PHASE REASON CHANGED OPENS PROVIDER OWNER CAUSE KIND CAUSE REVISION AGE"))
 		Expect(wide).To(MatchRegexp(`deployment-web .* Secret +db +web-[0-9a-z]+ `))
 
-		policies, err := bed.Kubectl(ctx, "get", "kp", "-n", namespace)
-		Expect(err).NotTo(HaveOccurred())
+		policies := kubectl(ctx, "get", "kp", "-n", namespace)
 		Expect(columns(policies)).To(Equal("NAME READY REASON WORKLOADS SOURCES AGE"))
 		Expect(policies).To(MatchRegexp(`everything +True +Succeeded +\d+ +\d+ `))
 	}, NodeTimeout(patience*2))

@@ -45,8 +45,7 @@ type calls struct {
 func startCalling(ctx context.Context, home, namespace string) *calls {
 	GinkgoHelper()
 	trusted := trustedCAs(ctx)
-	running, err := bed.Pods(home, kickSelector)
-	Expect(err).NotTo(HaveOccurred())
+	running := kickPods(home)
 	ctx, cancel := context.WithCancel(ctx)
 	c := &calls{end: cancel, ended: make(chan struct{})}
 	go func() {

@@ -51,12 +51,7 @@ var _ = Describe("A gate that was shut for hours", func() {
 			nextSecond()
 			rewrite(ctx, source, "2")
 			for _, w := range all {
-				Eventually(func(g Gomega) {
-					found, err := requestOf(ctx, w)
-					g.Expect(err).NotTo(HaveOccurred())
-					g.Expect(found.Status.Gate).NotTo(BeNil())
-					g.Expect(found.Status.Gate.Reason).To(Equal(reason))
-				}).WithContext(ctx).Should(Succeed())
+				blocked(ctx, reason, w)
 			}
 			nextSecond()
 
@@ -97,8 +92,7 @@ var _ = Describe("A gate that was shut for hours", func() {
 			for _, w := range []client.Object{rolled, unused, lessUsed} {
 				Expect(revisions(ctx, w)).To(Equal(2), "the native rollout of %s, and no restart", w.GetName())
 			}
-			if found, err := requestOf(ctx, replacement); !errors.IsNotFound(err) {
-				Expect(err).NotTo(HaveOccurred())
+			if found := existingRequest(ctx, replacement); !errors.IsNotFound(err) {
 				Expect(found.Spec.TargetRef.UID).To(Equal(replacement.UID))
 				Expect(found.Status.Phase).To(Equal(v1alpha1.PhaseNoLongerRequired))
 			}
@@ -111,7 +105,7 @@ var _ = Describe("A gate that was shut for hours", func() {
 			restarted(ctx, 0, stopped)
 		},
 		Entry("after a suspension", v1alpha1.ReasonPolicySuspended, NodeTimeout(patience*3)),
-		Entry("at the start of a window", v1alpha1.ReasonOutsideSchedule, NodeTimeout(patience*3)),
+		Entry("at the start of a window", longStory, v1alpha1.ReasonOutsideSchedule, NodeTimeout(patience*3)),
 	)
 })
 
@@ -142,9 +136,7 @@ var _ = Describe("A freeze", func() {
 	}, NodeTimeout(patience*2))
 
 	It("that has no end is said to have none, by the request and the policy", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 		plan := everything(namespace)
 		change(ctx, plan, func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "* * * * *", Duration: "1h"})
@@ -184,8 +176,7 @@ func replace(ctx SpecContext, w *appsv1.Deployment) *appsv1.Deployment {
 func reasonOf(ctx SpecContext, reason string, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, w)
 		Expect(found.Status.Conditions).To(ContainElement(And(
 			HaveField("Type", v1alpha1.ConditionReady), HaveField("Reason", reason))), found.Name)
 	}

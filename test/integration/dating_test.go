@@ -120,7 +120,7 @@ var _ = Describe("A change, however the API server dates it", func() {
 		ends(ctx, after, nil)
 	}, NodeTimeout(patience*3))
 
-	It("is not lost if it happened while KICK was down, before a rollout or after (M2)", func(ctx SpecContext) {
+	It("is not lost if it happened while KICK was down, before a rollout or after (M2)", longStory, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		before, objects := datedRows(namespace, "after-rollout")
 		after, more := datedRows(namespace, "before-rollout")

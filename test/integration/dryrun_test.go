@@ -31,8 +31,7 @@ var _ = Describe("kubectl diff", func() {
 		namespace := newNamespace(ctx)
 		create(ctx, everything(namespace))
 		w := deployment(namespace, "web")
-		output, err := bed.Kubectl(ctx, "apply", "-f", manifest(copyOf(w)))
-		Expect(err).NotTo(HaveOccurred(), output)
+		kubectl(ctx, "apply", "-f", manifest(copyOf(w)))
 		guarded(ctx, w)
 
 		other := deployment(namespace, "web")

@@ -48,9 +48,7 @@ func noStamps(namespace string) (*admissionv1.ValidatingAdmissionPolicy, *admiss
 
 var _ = Describe("A stamp that is refused", func() {
 	It("is said with the refusal, claims nothing, and is written once it is admitted", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 		policy, binding := noStamps(namespace)
 		create(ctx, policy, binding)
 		DeferCleanup(func(ctx SpecContext) {
@@ -94,15 +92,12 @@ func makeAnew(ctx SpecContext, w, again client.Object) {
 
 var _ = Describe("A request", func() {
 	It("of a workload that was replaced by another of its name is replaced too", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 		again := deployment(namespace, "web", envFromSecret("db"))
 		makeAnew(ctx, w, again)
 		rewrite(ctx, source, "2")
 		reached(ctx, v1alpha1.PhaseSucceeded, again)
-		found, err := requestOf(ctx, again)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, again)
 		Expect(found.Spec.TargetRef.UID).To(Equal(again.UID))
 	}, NodeTimeout(patience*2))
 
@@ -125,15 +120,12 @@ var _ = Describe("A request", func() {
 	}, NodeTimeout(patience*2))
 
 	It("that a user deletes comes back if its workload is stale", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 		policy := everything(namespace)
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		rewrite(ctx, source, "2")
 		reached(ctx, v1alpha1.PhaseWaitingForGate, w)
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, w)
 		Expect(k8s.Delete(ctx, found)).To(Succeed())
 		Eventually(func(g Gomega) {
 			next, err := requestOf(ctx, w)
@@ -147,9 +139,7 @@ var _ = Describe("A request", func() {
 	}, NodeTimeout(patience*2))
 
 	It("ends when no policy manages its workload any more", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 		policy := everything(namespace)
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		rewrite(ctx, source, "2")
@@ -163,17 +153,8 @@ var _ = Describe("A request", func() {
 	}, NodeTimeout(patience*2))
 
 	It("is deleted some time after its end", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
-		upgrade := func(ttl string) {
-			GinkgoHelper()
-			output, err := bed.Helm(ctx, "upgrade", "kick", "../../charts/kick", "--namespace", kickNamespace,
-				// Other specs have edited the registration of the webhooks, which Helm then leaves to them otherwise.
-				"--force-conflicts", "--reuse-values", "--set", "requestTTL="+ttl, "--wait", "--timeout", "3m")
-			Expect(err).NotTo(HaveOccurred(), output)
-		}
-		upgrade("1s")
+		namespace, source, w := adoptedWeb(ctx)
+		configureKick(ctx, "requestTTL=1s")
 		Eventually(func() bool {
 			_, err := requestOf(ctx, w)
 			return errors.IsNotFound(err)
@@ -184,7 +165,7 @@ var _ = Describe("A request", func() {
 			_, err := requestOf(ctx, w)
 			return errors.IsNotFound(err)
 		}).WithContext(ctx).Should(BeTrue())
-		upgrade("24h")
+		configureKick(ctx, "requestTTL=24h")
 		barrier(ctx, namespace)
 		restarted(ctx, 1, w)
 	}, NodeTimeout(patience*3))
@@ -192,9 +173,7 @@ var _ = Describe("A request", func() {
 
 var _ = Describe("A scaler that writes the workload all the time", func() {
 	It("neither keeps the stamp away nor is overwritten by it", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		_, source, w := adoptedWeb(ctx)
 		rewrite(ctx, source, "2")
 		replicas := int32(1)
 		Eventually(func(g Gomega) { // each poll scales, so the generation never rests while the stamp is written

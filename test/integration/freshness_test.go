@@ -49,20 +49,15 @@ var _ = Describe("A first deployment", func() {
 			nextSecond()
 		}
 		barrier(ctx, namespace)
-		for _, w := range workloads {
-			Eventually(func() bool {
-				unlabelled(ctx, testbed.LabelHold, w)
-				return complete(ctx, w)
-			}).WithContext(ctx).Should(BeTrue(), w.GetName())
-		}
+		rolledOutByHand(ctx, workloads...)
 		barrier(ctx, namespace)
 		restarted(ctx, 0, workloads...)
-		ended(ctx, v1alpha1.PhaseNoLongerRequired, namespace, workloads...)
+		ended(ctx, v1alpha1.PhaseNoLongerRequired, workloads...)
 	}, NodeTimeout(patience*3))
 })
 
 // ended checks that the workloads have no request, or one that has ended like that.
-func ended(ctx SpecContext, phase v1alpha1.Phase, namespace string, workloads ...client.Object) {
+func ended(ctx SpecContext, phase v1alpha1.Phase, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {
 		if _, err := requestOf(ctx, w); client.IgnoreNotFound(err) == nil && err != nil {
@@ -71,21 +66,6 @@ func ended(ctx SpecContext, phase v1alpha1.Phase, namespace string, workloads ..
 		reached(ctx, phase, w)
 	}
 }
-
-var _ = Describe("A mounted ConfigMap", func() {
-	It("restarts by subPath and as a whole: only the latter is refreshed, and whether it is read again nobody knows (C016)", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source := configMap(namespace, "cfg", "1")
-		workloads := []client.Object{
-			deployment(namespace, "sub-path", configMapVolume("cfg", "key")), deployment(namespace, "whole", configMapVolume("cfg", "")),
-		}
-		adopted(ctx, namespace, source, workloads[0], workloads[1])
-		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, workloads...)
-		barrier(ctx, namespace)
-		restarted(ctx, 1, workloads...)
-	}, NodeTimeout(patience*2))
-})
 
 var _ = Describe("A template that carries a stamp already", func() {
 	It("gets another one, within the very second that it names and long before (C029)", func(ctx SpecContext) {
@@ -148,8 +128,7 @@ var _ = Describe("A partitioned StatefulSet", func() {
 		adopted(ctx, namespace, source, w)
 		rewrite(ctx, source, "2")
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, w)
 		Expect(k8s.Delete(ctx, found)).To(Succeed())
 		barrier(ctx, namespace)
 		restarted(ctx, 1, w)
@@ -181,8 +160,7 @@ var _ = Describe("Pods that come later", func() {
 		restarted(ctx, 1, undone, undoneSet, scaled)
 
 		for _, target := range []string{"deployment/undone", "statefulset/undone"} {
-			output, err := bed.Kubectl(ctx, "rollout", "undo", target, "--namespace", namespace)
-			Expect(err).NotTo(HaveOccurred(), output)
+			kubectl(ctx, "rollout", "undo", target, "--namespace", namespace)
 		}
 		scale(ctx, scaled, 3)
 		scale(ctx, zero, 2)

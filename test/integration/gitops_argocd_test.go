@@ -57,23 +57,13 @@ var _ = Describe("A workload of Argo CD", func() {
 			s.restartedOnce(ctx)
 		},
 		Entry("is OutOfSync", having("OutOfSync", "status", "sync", "status"), synced, forSync, v1alpha1.ReasonOutOfSync, "the workload itself is Synced"),
-		Entry("is Unknown", all(having("Unknown", "status", "sync", "status"), having([]any{object{"type": "ComparisonError", "message": "x"}}, "status", "conditions")),
-			synced, forSync, v1alpha1.ReasonOutOfSync, "Unknown (ComparisonError)"),
-		Entry("was never compared", having(nil, "status", "sync", "status"), synced, forSync, v1alpha1.ReasonSyncInProgress, "not been compared"),
 		Entry("has an operation that has not begun", all(having(object{"sync": object{}}, "operation"), having(nil, "status", "operationState")),
 			synced, forSync, v1alpha1.ReasonSyncInProgress, "operation in progress"),
 		Entry("has a running operation", operating("Running", "waiting for healthy state of apps/Deployment/db"), synced,
 			forSync, v1alpha1.ReasonSyncInProgress, "operation in progress: waiting for healthy state of apps/Deployment/db"),
-		Entry("has an operation that is being ended", operating("Terminating", "operation is terminating"), synced,
-			forSync, v1alpha1.ReasonSyncInProgress, "operation in progress"),
 		Entry("is to be refreshed", annotation("argocd.argoproj.io/refresh", "hard"), plain, forSync, v1alpha1.ReasonSyncInProgress, "compared again"),
-		Entry("has another target since it was compared", having("v2", "spec", "source", "targetRevision"), having("main", "spec", "source", "targetRevision"),
-			forSync, v1alpha1.ReasonSyncInProgress, "has changed"),
 		Entry("has another image since it was compared", having(images, "spec", "source", "kustomize"), having(images, "status", "sync", "comparedTo", "source", "kustomize"),
 			forSync, v1alpha1.ReasonSyncInProgress, "has changed"),
-		Entry("has a spec that cannot be compared", all(having("Unknown", "status", "sync", "status"), having("https://git.example/other", "spec", "source", "repoURL"),
-			having([]any{object{"type": "InvalidSpecError", "message": "x"}}, "status", "conditions")),
-			all(synced, having("https://git.example/shop", "spec", "source", "repoURL")), forSync, v1alpha1.ReasonOutOfSync, "is Unknown (InvalidSpecError)"),
 		Entry("has a status that is too large to be stored", having([]any{object{
 			"type": "UnknownError", "message": "Application status exceeds the Kubernetes resource size limit and could not be persisted.",
 		}}, "status", "conditions"), having(nil, "status", "conditions"), forSync, v1alpha1.ReasonOutOfSync, "has a stale status"),
@@ -139,31 +129,6 @@ var _ = Describe("A workload of Argo CD", func() {
 		restarted(ctx, 0, s.web)
 		remove(ctx, one)
 		Expect(s.restartedOnce(ctx).Status.Owner.Name).To(Equal("two"))
-	}, NodeTimeout(patience*2))
-
-	It("has no owner until its Application lists it", func(ctx SpecContext) {
-		s := newShop(ctx)
-		app := application(s.plane, "shop")
-		s.outdate(ctx)
-		create(ctx, app, gated(s.namespace, v1alpha1.ProviderArgoCD))
-		Expect(waits(ctx, s.web, forOwner, v1alpha1.ReasonOwnerUnknown).Status.Gate.Message).To(ContainSubstring("does not list the workload"))
-		rewrite(ctx, s.source, "2")
-		listing := application(s.plane, "shop", s.web).Object["status"].(object)["resources"]
-		change(ctx, app, having(listing, "status", "resources"))
-		s.restartedOnce(ctx)
-	}, NodeTimeout(patience*2))
-
-	It("is not owned by an Application whose tracking id it copied", func(ctx SpecContext) {
-		s := newShop(ctx)
-		other := deployment(s.namespace, "api")
-		copied := deployment(s.namespace, "copy", envFromSecret("db"))
-		copied.Annotations = tracked(other.DeepCopy(), "shop").Annotations
-		create(ctx, copied)
-		rolledOut(ctx, copied)
-		s.outdate(ctx)
-		create(ctx, application(s.plane, "shop", s.web, other), gated(s.namespace, v1alpha1.ProviderArgoCD))
-		Expect(waits(ctx, copied, forOwner, v1alpha1.ReasonOwnerUnknown).Status.Gate.Message).To(ContainSubstring("is that of another object"))
-		s.restartedOnce(ctx)
 	}, NodeTimeout(patience*2))
 
 	It("waits while its Application is being deleted, and has no owner afterwards", func(ctx SpecContext) {

@@ -6,9 +6,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -48,14 +45,11 @@ var _ = Describe("A sync of Argo CD", func() {
 		Expect(web.Spec.Template.Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation))
 	}, NodeTimeout(patience*2))
 
-	It("that takes the stamp away each time ends in a failure that names the cure, and in no loop (C077)", func(ctx SpecContext) {
+	It("that takes the stamp away each time ends in a failure that names the cure, and in no loop (C077)", longStory, func(ctx SpecContext) {
 		s := newShop(ctx)
 		web := s.web.(*appsv1.Deployment)
 		// Nothing is rolled out while there is no room for another Pod, so that each removal comes in time.
-		create(ctx, &corev1.ResourceQuota{
-			ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: "full"},
-			Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("1")}},
-		})
+		create(ctx, podQuota(s.namespace, "1"))
 		app, stamps := application(s.plane, "shop", web), map[string]bool{}
 		create(ctx, app)
 		s.adopt(ctx, v1alpha1.ProviderArgoCD)

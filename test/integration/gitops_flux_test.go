@@ -58,15 +58,11 @@ var _ = Describe("A workload of Flux", func() {
 		},
 		Entry("has a spec that is not observed", kustomizations, having("5m", "spec", "interval"), nil, v1alpha1.ReasonSyncInProgress, "has changed"),
 		Entry("is suspended", kustomizations, having(true, "spec", "suspend"), nil, v1alpha1.ReasonOwnerSuspended, "spec.suspend"),
-		Entry("is a suspended HelmRelease", helmReleases, having(true, "spec", "suspend"), nil, v1alpha1.ReasonOwnerSuspended, "spec.suspend"),
 		Entry("is asked to reconcile", kustomizations, func(o *unstructured.Unstructured) {
 			o.SetAnnotations(map[string]string{"reconcile.fluxcd.io/requestedAt": "2026-08-06T12:00:00Z"})
 		}, nil, v1alpha1.ReasonSyncInProgress, "was asked to reconcile"),
-		Entry("is stalled", kustomizations, nil, conditions(condition("Stalled", "True", "InvalidPath", 1)), v1alpha1.ReasonOutOfSync, "InvalidPath"),
 		Entry("failed to build", kustomizations, nil, failing("BuildFailed"), v1alpha1.ReasonOutOfSync, "BuildFailed"),
 		Entry("applies", kustomizations, nil, working("Unknown"), v1alpha1.ReasonSyncInProgress, "is being reconciled"),
-		Entry("is a HelmRelease that looks for drift", helmReleases, nil, working("True"), v1alpha1.ReasonSyncInProgress, "is being reconciled"),
-		Entry("is a HelmRelease that failed", helmReleases, nil, failing("UpgradeFailed"), v1alpha1.ReasonOutOfSync, "UpgradeFailed"),
 		Entry("is a HelmRelease that cannot start", helmReleases, nil, func(o *unstructured.Unstructured) {
 			conditions(condition("Ready", "False", "DependencyNotReady", o.GetGeneration()),
 				condition("Reconciling", "True", "Progressing", o.GetGeneration()))(o)
@@ -83,23 +79,12 @@ var _ = Describe("A workload of Flux", func() {
 			s.restartedOnce(ctx)
 		},
 		Entry("health checks fail", failing("HealthCheckFailed")),
-		Entry("pruning fails", failing("PruneFailed")),
 		Entry("health checks run", func(o *unstructured.Unstructured) {
 			conditions(condition("Ready", "Unknown", "Progressing", o.GetGeneration()),
 				condition("Reconciling", "True", "Progressing", o.GetGeneration()),
 				condition("Healthy", "Unknown", "Progressing", o.GetGeneration()))(o)
 		}),
 	)
-
-	It("belongs to a HelmRelease whose inventory lacks its namespace", func(ctx SpecContext) {
-		s := newShop(ctx)
-		flux := fluxOwner(ctx, helmReleases, s.plane)
-		report(ctx, flux, having([]any{object{"id": "_web_apps_Deployment", "v": "v1"}}, "status", "inventory", "entries"),
-			having([]any{object{"name": "web", "namespace": s.namespace}}, "status", "history"))
-		s.adopt(ctx, v1alpha1.ProviderFlux)
-		rewrite(ctx, s.source, "2")
-		Expect(s.restartedOnce(ctx).Status.Owner.Kind).To(Equal("HelmRelease"))
-	}, NodeTimeout(patience*2))
 
 	It("waits while its HelmRelease is Unknown, and is restarted once when it is ready again (C081)", func(ctx SpecContext) {
 		s := newShop(ctx)

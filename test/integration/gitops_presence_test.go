@@ -33,13 +33,12 @@ func policyStalls(ctx context.Context, namespace string, stalls bool) {
 }
 
 var _ = Describe("KICK without the kinds of a GitOps tool", func() {
-	It("is healthy, says what is missing, and goes on when they appear and when they go (C083)", func(ctx SpecContext) {
+	It("is healthy, says what is missing, and goes on when they appear and when they go (C083)", longStory, func(ctx SpecContext) {
 		removeGitOps(ctx, append(argoKinds, fluxKinds...)...)
 		scaleKick(ctx, 0)
 		scaleKick(ctx, 1)
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) }, NodeTimeout(patience))
-		before, err := bed.Pods(kickNamespace, kickSelector)
-		Expect(err).NotTo(HaveOccurred())
+		before := kickPods(kickNamespace)
 
 		free := newNamespace(ctx)
 		ungated, db := deployment(free, "web", envFromSecret("db")), secret(free, "db", "1")
@@ -76,8 +75,7 @@ var _ = Describe("KICK without the kinds of a GitOps tool", func() {
 		nextSecond()
 		rewrite(ctx, s.source, "3")
 		waits(ctx, s.web, forOwner, v1alpha1.ReasonProviderUnavailable)
-		after, err := bed.Pods(kickNamespace, kickSelector)
-		Expect(err).NotTo(HaveOccurred())
+		after := kickPods(kickNamespace)
 		Expect(after).To(Equal(before), "the manager was not restarted")
 	}, NodeTimeout(patience*5))
 })
@@ -86,7 +84,7 @@ var _ = Describe("KICK without the kinds of a GitOps tool", func() {
 const waiting = 100
 
 var _ = Describe("Requests that wait for their owner", func() {
-	It("ask nothing of the API server, and go on together when it is in sync", func(ctx SpecContext) {
+	It("ask nothing of the API server, and go on together when it is in sync", longStory, func(ctx SpecContext) {
 		installGitOps(ctx, append(argoKinds, fluxKinds...)...)
 		namespace, plane := newNamespace(ctx), newNamespace(ctx)
 		app := application(plane, "many")

@@ -263,8 +263,7 @@ func (s shop) restartedOnce(ctx context.Context) *v1alpha1.KickRequest {
 	GinkgoHelper()
 	reached(ctx, v1alpha1.PhaseSucceeded, s.web)
 	restarted(ctx, 1, s.web)
-	found, err := requestOf(ctx, s.web)
-	Expect(err).NotTo(HaveOccurred())
+	found := existingRequest(ctx, s.web)
 	return found
 }
 

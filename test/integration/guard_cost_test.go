@@ -17,8 +17,7 @@ import (
 // guardCalls counts, by the API server's own metrics, how often it has called the guard.
 func guardCalls(ctx context.Context) int {
 	GinkgoHelper()
-	text, err := bed.Kubectl(ctx, "get", "--raw", "/metrics")
-	Expect(err).NotTo(HaveOccurred())
+	text := kubectl(ctx, "get", "--raw", "/metrics")
 	return total(text, `apiserver_admission_webhook_request_total\{[^}]*name="(?:guard|rollback).kick.dev"[^}]*\}`)
 }
 
@@ -26,8 +25,7 @@ func guardCalls(ctx context.Context) int {
 func guardAnswers(ctx context.Context) int {
 	GinkgoHelper()
 	answers := 0
-	running, err := bed.Pods(kickNamespace, kickSelector)
-	Expect(err).NotTo(HaveOccurred())
+	running := kickPods(kickNamespace)
 	for _, pod := range running {
 		answers += total(scrape(ctx, pod), `kick_admission_total\{[^}]*webhook="guard.kick.dev"[^}]*\}`)
 	}
@@ -60,26 +58,25 @@ var _ = Describe("The guard", func() {
 		guarded(ctx, w)
 		asked, answered := guardCalls(ctx), guardAnswers(ctx)
 		Expect(answered).To(BeNumerically(">", 0))
-		scaled(ctx, w, 1000)
+		scaled(ctx, w, lasting(20, 1000))
 		everyday(ctx, k8s, w)
 		everyday(ctx, as("system:kube-controller-manager"), w)
 		everyday(ctx, as(foreigner), w)
 		Expect(guardCalls(ctx)).To(Equal(asked))
 		Expect(guardAnswers(ctx)).To(Equal(answered))
 		Expect(k8s.Patch(ctx, copyOf(w), restartPatch("x"))).NotTo(Succeed())
-		Expect(guardCalls(ctx)).To(Equal(asked + 1))
+		Eventually(guardCalls).WithContext(ctx).Should(Equal(asked + 1))
 		Expect(guardAnswers(ctx)).To(Equal(answered + 1))
 	}, NodeTimeout(patience*3))
 
-	It("is not in the way of scaling while it answers nobody (C099)", func(ctx SpecContext) {
+	It("is not in the way of scaling while it answers nobody (C099)", longStory, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, everything(namespace), w)
 		guarded(ctx, w)
 		asked := guardCalls(ctx)
 		answering := scaled(ctx, w, lasting(200, 1000))
-		running, err := bed.Pods(kickNamespace, kickSelector)
-		Expect(err).NotTo(HaveOccurred())
+		running := kickPods(kickNamespace)
 		for _, process := range running {
 			Expect(process.Pause()).To(Succeed())
 			DeferCleanup(func() { _ = process.Resume() }) // It is gone if its liveness probe has failed for long.
@@ -87,7 +84,7 @@ var _ = Describe("The guard", func() {
 		hanging := scaled(ctx, w, lasting(200, 1000))
 		Expect(guardCalls(ctx)).To(Equal(asked))
 		Expect(k8s.Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll)).To(Succeed(), "a guard that hangs keeps nobody out")
-		Expect(guardCalls(ctx)).To(Equal(asked + 1))
+		Eventually(guardCalls).WithContext(ctx).Should(Equal(asked + 1))
 		AddReportEntry("to scale while it answers", answering)
 		AddReportEntry("to scale while it hangs", hanging)
 		for _, process := range running {

@@ -7,91 +7,17 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
-	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/test/testbed"
 )
-
-// foreigner is somebody with every right on workloads whom KICK has never heard of.
-const foreigner = "system:serviceaccount:argocd:argocd-server"
-
-// as is a client of another user who may do everything.
-func as(user string) client.Client {
-	GinkgoHelper()
-	return clientOf(bed.As(user, "system:masters"))
-}
-
-func clientOf(config *rest.Config) client.Client {
-	GinkgoHelper()
-	c, err := client.New(config, client.Options{Scheme: k8s.Scheme()})
-	Expect(err).NotTo(HaveOccurred())
-	return c
-}
-
-// restartPatch is the patch of `kubectl rollout restart`, with a value of one's choice.
-func restartPatch(value string) client.Patch {
-	return client.RawPatch(types.StrategicMergePatchType, fmt.Appendf(nil,
-		`{"spec": {"template": {"metadata": {"annotations": {%q: %q}}}}}`, v1alpha1.RestartedAtAnnotation, value))
-}
-
-// restarts are ways in which people and tools restart a workload. Each returns the API server's answer.
-var restarts = map[string]func(ctx context.Context, w client.Object) error{
-	"kubectl rollout restart": func(ctx context.Context, w client.Object) error {
-		_, err := bed.Kubectl(ctx, "rollout", "restart", kubectlName(w), "-n", w.GetNamespace())
-		return err
-	},
-	"the patch of a button": func(ctx context.Context, w client.Object) error {
-		return as(foreigner).Patch(ctx, copyOf(w), restartPatch("button"))
-	},
-	"server-side apply": func(ctx context.Context, w client.Object) error {
-		manifest := rawManifest(fmt.Sprintf("apiVersion: apps/v1\nkind: %s\nmetadata: {name: %s, namespace: %s}\n"+
-			"spec: {template: {metadata: {annotations: {%s: applied}}}}\n", kindOf(w), w.GetName(), w.GetNamespace(), v1alpha1.RestartedAtAnnotation))
-		_, err := bed.Kubectl(ctx, "apply", "--server-side", "--force-conflicts", "-f", manifest)
-		return err
-	},
-	"replacing the object": func(ctx context.Context, w client.Object) error {
-		replaced := copyOf(w)
-		if err := k8s.Get(ctx, client.ObjectKeyFromObject(w), replaced); err != nil {
-			return err
-		}
-		replaced.SetResourceVersion("") // whatever its controller writes meanwhile
-		metav1.SetMetaDataAnnotation(&templateOf(replaced).ObjectMeta, v1alpha1.RestartedAtAnnotation, "replaced")
-		return k8s.Update(ctx, replaced)
-	},
-	"a Helm upgrade, which changes the image, too": func(ctx context.Context, w client.Object) error {
-		return k8s.Patch(ctx, copyOf(w), client.RawPatch(types.StrategicMergePatchType, fmt.Appendf(nil,
-			`{"spec": {"template": {"metadata": {"annotations": {%q: "upgraded"}}, "spec": {"containers": [{"name": "app", "image": "app:2"}]}}}}`,
-			v1alpha1.RestartedAtAnnotation)), client.FieldOwner("helm"))
-	},
-	"a JSON patch": func(ctx context.Context, w client.Object) error {
-		return k8s.Patch(ctx, copyOf(w), client.RawPatch(types.JSONPatchType, fmt.Appendf(nil,
-			`[{"op": "add", "path": "/spec/template/metadata/annotations", "value": {%q: "added"}}]`, v1alpha1.RestartedAtAnnotation)))
-	},
-	"taking the label away in the same write": func(ctx context.Context, w client.Object) error {
-		return k8s.Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType, fmt.Appendf(nil,
-			`{"metadata": {"labels": {"app": null}}, "spec": {"template": {"metadata": {"annotations": {%q: "hidden"}}}}}`,
-			v1alpha1.RestartedAtAnnotation)))
-	},
-	"a value that is no time": func(ctx context.Context, w client.Object) error {
-		return k8s.Patch(ctx, copyOf(w), restartPatch("no time"))
-	},
-	"an empty value": func(ctx context.Context, w client.Object) error { return k8s.Patch(ctx, copyOf(w), restartPatch("")) },
-}
-
-func copyOf(w client.Object) client.Object { return w.DeepCopyObject().(client.Object) }
-
-func kubectlName(w client.Object) string {
-	return strings.ToLower(string(kindOf(w))) + "/" + w.GetName()
-}
 
 // labelled is a policy, named after the value, that manages the workloads whose label app has the value.
 func labelled(namespace, value string) *v1alpha1.KickPolicy {
@@ -160,12 +86,10 @@ var _ = Describe("The guard", func() {
 			change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }) // KICK looks on
 			guarded(ctx, w)
 
-			output, err := bed.Kubectl(ctx, "rollout", "undo", kubectlName(w), "-n", namespace)
-			Expect(err).NotTo(HaveOccurred(), output)
+			kubectl(ctx, "rollout", "undo", kubectlName(w), "-n", namespace)
 			refresh(ctx, w)
 			Expect(templateOf(w).Annotations).To(HaveKeyWithValue(v1alpha1.RestartedAtAnnotation, first))
-			output, err = bed.Kubectl(ctx, "rollout", "undo", kubectlName(w), "-n", namespace, "--to-revision=1")
-			Expect(err).NotTo(HaveOccurred(), output)
+			kubectl(ctx, "rollout", "undo", kubectlName(w), "-n", namespace, "--to-revision=1")
 			refresh(ctx, w)
 			Expect(templateOf(w).Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation))
 			Expect(k8s.Patch(ctx, copyOf(w), restartPatch(first))).To(Succeed(), "a value of its own history")
@@ -187,8 +111,7 @@ var _ = Describe("The guard", func() {
 			guarded(ctx, w)
 			output, err = bed.Kubectl(ctx, "apply", "-f", restored)
 			Expect(err).NotTo(HaveOccurred(), "the same manifest again: %s", output)
-			output, err = bed.Kubectl(ctx, "apply", "--server-side", "--force-conflicts", "--field-manager=other", "-f", restored)
-			Expect(err).NotTo(HaveOccurred(), output)
+			kubectl(ctx, "apply", "--server-side", "--force-conflicts", "--field-manager=other", "-f", restored)
 			Expect(k8s.Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType, fmt.Appendf(nil,
 				`{"spec": {"template": {"metadata": {"annotations": {%q: null}}}}}`, v1alpha1.RestartedAtAnnotation)))).To(Succeed(), "the value removed")
 			refresh(ctx, w)
@@ -275,9 +198,7 @@ var _ = Describe("The guard", func() {
 	}, NodeTimeout(patience*3))
 
 	It("lets KICK take a restart for what it was that passed while it was down", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 		scaleKick(ctx, 0)
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
 		rewrite(ctx, source, "2")
@@ -292,16 +213,11 @@ var _ = Describe("The guard", func() {
 		restarted(ctx, 2, w)
 	}, NodeTimeout(patience*4))
 
-	It("refuses restarts while KICK is down where that is wanted, and none of what KICK needs to come back", func(ctx SpecContext) {
+	It("refuses restarts while KICK is down where that is wanted, and none of what KICK needs to come back", longStory, func(ctx SpecContext) {
 		free := deployment(newNamespace(ctx), "free")
 		create(ctx, free)
-		fail := func(ctx context.Context, policy string) {
-			GinkgoHelper()
-			output, err := upgradeKick(ctx, "webhook.guard.failurePolicy="+policy)
-			Expect(err).NotTo(HaveOccurred(), output)
-		}
-		fail(ctx, "Fail")
-		DeferCleanup(func(ctx SpecContext) { fail(ctx, "Ignore") })
+		configureKick(ctx, "webhook.guard.failurePolicy=Fail")
+		DeferCleanup(func(ctx SpecContext) { configureKick(ctx, "webhook.guard.failurePolicy=Ignore") })
 		scaleKick(ctx, 0)
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
 		Eventually(func() error { return k8s.Patch(ctx, copyOf(free), restartPatch("x"), client.DryRunAll) }).
@@ -316,9 +232,8 @@ var _ = Describe("The guard", func() {
 		guarded(ctx, w)
 		upgrade := func(ctx context.Context, values ...string) {
 			GinkgoHelper()
-			output, err := bed.Helm(ctx, append([]string{"upgrade", "kick", "../../charts/kick", "--namespace", kickNamespace, "--force-conflicts",
+			helm(ctx, append([]string{"upgrade", "kick", "../../charts/kick", "--namespace", kickNamespace, "--force-conflicts",
 				"--reset-values", "--wait", "--timeout", "3m"}, values...)...)
-			Expect(err).NotTo(HaveOccurred(), output)
 		}
 		upgrade(ctx, "--set", "webhook.guard.exemptUsers={bob,"+foreigner+"}", "--set", "webhook.guard.exemptGroups={on-call}")
 		DeferCleanup(func(ctx SpecContext) { upgrade(ctx) })
@@ -341,8 +256,7 @@ func guest(ctx context.Context, namespace string) *appsv1.Deployment {
 // restartByHand restarts a workload as people do.
 func restartByHand(ctx context.Context, w client.Object) {
 	GinkgoHelper()
-	output, err := bed.Kubectl(ctx, "rollout", "restart", kubectlName(w), "-n", w.GetNamespace())
-	Expect(err).NotTo(HaveOccurred(), output)
+	kubectl(ctx, "rollout", "restart", kubectlName(w), "-n", w.GetNamespace())
 }
 
 // everyday does what people and controllers do to a workload all day long.

@@ -10,6 +10,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/kick-dev/kick/test/testbed"
 )
@@ -18,6 +19,40 @@ const (
 	chart   = "../../charts/kick"
 	release = "kick"
 )
+
+// kubectl runs kubectl as the administrator and returns its output. An error fails the spec.
+func kubectl(ctx context.Context, arguments ...string) string {
+	GinkgoHelper()
+	output, err := bed.Kubectl(ctx, arguments...)
+	Expect(err).NotTo(HaveOccurred(), output)
+	return output
+}
+
+// helm runs helm as the administrator and returns its output. An error fails the spec.
+func helm(ctx context.Context, arguments ...string) string {
+	GinkgoHelper()
+	output, err := bed.Helm(ctx, arguments...)
+	Expect(err).NotTo(HaveOccurred(), output)
+	return output
+}
+
+// kickPods lists the running replicas of the installation in a namespace.
+func kickPods(home string) []testbed.PodProcess {
+	GinkgoHelper()
+	running, err := bed.Pods(home, kickSelector)
+	Expect(err).NotTo(HaveOccurred())
+	return running
+}
+
+// configureKick sets values of KICK's release and waits until the old replicas are gone.
+func configureKick(ctx context.Context, values string) {
+	GinkgoHelper()
+	output, err := upgradeKick(ctx, values)
+	Expect(err).NotTo(HaveOccurred(), output)
+	manager := &appsv1.Deployment{ObjectMeta: metadata(kickNamespace, release)}
+	refresh(ctx, manager)
+	Eventually(func() int { return len(kickPods(kickNamespace)) }).WithContext(ctx).Should(BeEquivalentTo(*manager.Spec.Replicas))
+}
 
 // upgradeKick sets values of KICK's release.
 func upgradeKick(ctx context.Context, values string) (string, error) {
@@ -30,37 +65,32 @@ func upgradeKick(ctx context.Context, values string) (string, error) {
 func install(ctx context.Context, home, chart, values string) {
 	GinkgoHelper()
 	DeferCleanup(uninstall, home)
-	output, err := bed.Helm(ctx, "install", release, chart, "--namespace", home, "--values", rawManifest(values),
+	helm(ctx, "install", release, chart, "--namespace", home, "--values", rawManifest(values),
 		"--take-ownership", "--wait", "--timeout", "3m") // The CRDs are those of an installation before.
-	Expect(err).NotTo(HaveOccurred(), output)
 }
 
 // uninstall removes KICK from a namespace, if it is there, and waits until its Pods are gone.
 func uninstall(ctx context.Context, home string) {
 	GinkgoHelper()
-	output, err := bed.Helm(ctx, "uninstall", release, "--namespace", home, "--ignore-not-found", "--wait", "--timeout", "3m")
-	Expect(err).NotTo(HaveOccurred(), output)
+	helm(ctx, "uninstall", release, "--namespace", home, "--ignore-not-found", "--wait", "--timeout", "3m")
 	Eventually(func() ([]testbed.PodProcess, error) { return bed.Pods(home, kickSelector) }).WithContext(ctx).Should(BeEmpty())
 }
 
 // uninstallCRDs removes what an uninstallation keeps.
 func uninstallCRDs(ctx context.Context) {
 	GinkgoHelper()
-	output, err := bed.Kubectl(ctx, "delete", "crd", "kickpolicies.kick.dev", "kickrequests.kick.dev", "kickledgers.kick.dev",
+	kubectl(ctx, "delete", "crd", "kickpolicies.kick.dev", "kickrequests.kick.dev", "kickledgers.kick.dev",
 		"kicknotifications.kick.dev", "--ignore-not-found")
-	Expect(err).NotTo(HaveOccurred(), output)
 }
 
 // removeCertManager stops cert-manager and removes its API.
 func removeCertManager(ctx context.Context) {
 	GinkgoHelper()
 	bed.Component(testbed.CertManager).Stop()
-	names, err := bed.Kubectl(ctx, "get", "crd", "--output", "name")
-	Expect(err).NotTo(HaveOccurred())
+	names := kubectl(ctx, "get", "crd", "--output", "name")
 	for name := range strings.FieldsSeq(names) {
 		if strings.HasSuffix(name, "cert-manager.io") {
-			output, err := bed.Kubectl(ctx, "delete", name)
-			Expect(err).NotTo(HaveOccurred(), output)
+			kubectl(ctx, "delete", name)
 		}
 	}
 }

@@ -57,8 +57,7 @@ func concerns(e testbed.AuditEvent, namespace string) bool {
 // passes is how often KICK has decided about workloads, of all replicas together.
 func passes(ctx context.Context) int {
 	GinkgoHelper()
-	running, err := bed.Pods(kickNamespace, kickSelector)
-	Expect(err).NotTo(HaveOccurred())
+	running := kickPods(kickNamespace)
 	sum := 0
 	for _, process := range running {
 		sum += total(scrape(ctx, process), `controller_runtime_reconcile_total\{controller="kickrequest",[^}]*\}`)

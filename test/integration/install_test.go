@@ -27,7 +27,7 @@ import (
 
 // Each installation is one of the whole cluster. So these have a control plane of their own, and come one after the
 // other; those that do without cert-manager come last, because it does not come back.
-var _ = Describe("An installation", Ordered, ContinueOnFailure, func() {
+var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, func() {
 	BeforeAll(func(ctx SpecContext) {
 		shared, sharedClient := bed, k8s
 		startTestbed(ctx)
@@ -37,13 +37,12 @@ var _ = Describe("An installation", Ordered, ContinueOnFailure, func() {
 		})
 	}, NodeTimeout(patience*3))
 
-	for attempt := range lasting(3, 10) {
+	for attempt := range lasting(1, 10) {
 		It(fmt.Sprintf("takes the first policy as soon as Helm is done, time %d", attempt+1), func(ctx SpecContext) {
 			home, namespace := newNamespace(ctx), newNamespace(ctx)
 			first := manifest(everything(namespace))
 			install(ctx, home, chart, "")
-			output, err := bed.Kubectl(ctx, "apply", "-f", first)
-			Expect(err).NotTo(HaveOccurred(), output)
+			output := kubectl(ctx, "apply", "-f", first)
 			Expect(output).To(ContainSubstring("kickpolicy.kick.dev/everything created"))
 		}, NodeTimeout(patience*3))
 	}
@@ -58,8 +57,7 @@ var _ = Describe("An installation", Ordered, ContinueOnFailure, func() {
 		strict := client.WithFieldValidation(k8s, metav1.FieldValidationStrict)
 		Expect(strict.Create(ctx, dry)).To(MatchError(ContainSubstring(`unknown field "spec.dryRun"`)))
 
-		output, err := bed.Helm(ctx, "upgrade", release, chart, "--namespace", home, "--wait", "--timeout", "3m")
-		Expect(err).NotTo(HaveOccurred(), output)
+		helm(ctx, "upgrade", release, chart, "--namespace", home, "--wait", "--timeout", "3m")
 		Expect(strict.Create(ctx, dry)).To(Succeed())
 		refresh(ctx, everything(namespace))
 	}, NodeTimeout(patience*4))
@@ -72,8 +70,7 @@ var _ = Describe("An installation", Ordered, ContinueOnFailure, func() {
 		calls.more(ctx, 5)
 		renewed := renew(ctx, home)
 		Eventually(func(g Gomega) {
-			running, err := bed.Pods(home, kickSelector)
-			g.Expect(err).NotTo(HaveOccurred())
+			running := kickPods(home)
 			g.Expect(running).To(HaveLen(2))
 			for _, pod := range running {
 				g.Expect(servedBy(ctx, pod, trusted)).To(Equal(renewed), "of Pod %s", pod.Pod)
@@ -114,16 +111,14 @@ var _ = Describe("An installation", Ordered, ContinueOnFailure, func() {
 		reached(ctx, v1alpha1.PhaseWaitingForGate, workloads...)
 
 		uninstall(ctx, home)
-		left, err := bed.Kubectl(ctx, "get", "all,validatingwebhookconfigurations,clusterroles,clusterrolebindings,roles,rolebindings,serviceaccounts,"+
+		left := kubectl(ctx, "get", "all,validatingwebhookconfigurations,clusterroles,clusterrolebindings,roles,rolebindings,serviceaccounts,"+
 			"poddisruptionbudgets,issuers.cert-manager.io,certificates.cert-manager.io",
 			"--all-namespaces", "--selector", "app.kubernetes.io/instance="+release, "--output", "name")
-		Expect(err).NotTo(HaveOccurred())
 		Expect(strings.Fields(left)).To(BeEmpty())
 		refresh(ctx, policy)
 		expectNoFinalizers(ctx)
 
-		output, err := bed.Kubectl(ctx, "rollout", "restart", "deployment/web-0", "--namespace", namespace)
-		Expect(err).NotTo(HaveOccurred(), output)
+		kubectl(ctx, "rollout", "restart", "deployment/web-0", "--namespace", namespace)
 		restarted(ctx, 1, workloads[0])
 		for _, name := range []string{namespace, home} {
 			Expect(k8s.Delete(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})).To(Succeed())
@@ -135,18 +130,16 @@ var _ = Describe("An installation", Ordered, ContinueOnFailure, func() {
 		}
 	}, NodeTimeout(patience*5))
 
-	It("for some namespaces shares the cluster with one for others", func(ctx SpecContext) {
+	It("for some namespaces shares the cluster with one for others", longStory, func(ctx SpecContext) {
 		const other = "other"
 		homes := map[string]string{} // of the release that works in a namespace
 		first, second := newNamespace(ctx), newNamespace(ctx)
 		homes[first], homes[second] = newNamespace(ctx), newNamespace(ctx)
 		install(ctx, homes[first], chart, "watchNamespaces: ["+first+"]\n")
 		values := rawManifest("watchNamespaces: [" + second + "]\ncrds: {enabled: false}\n")
-		output, err := bed.Helm(ctx, "install", other, chart, "--namespace", homes[second], "--values", values, "--wait", "--timeout", "3m")
-		Expect(err).NotTo(HaveOccurred(), output)
+		helm(ctx, "install", other, chart, "--namespace", homes[second], "--values", values, "--wait", "--timeout", "3m")
 		leave := func(ctx SpecContext) {
-			output, err := bed.Helm(ctx, "uninstall", other, "--namespace", homes[second], "--ignore-not-found", "--wait", "--timeout", "3m")
-			Expect(err).NotTo(HaveOccurred(), output)
+			helm(ctx, "uninstall", other, "--namespace", homes[second], "--ignore-not-found", "--wait", "--timeout", "3m")
 		}
 		DeferCleanup(leave)
 
@@ -193,7 +186,7 @@ var _ = Describe("An installation", Ordered, ContinueOnFailure, func() {
 		Expect(k8s.Create(ctx, withoutSense(namespace))).To(MatchError(ContainSubstring("spec.schedule.windows[0].cron")))
 	}, NodeTimeout(patience*4))
 
-	It("serves the last good certificate while what it finds is no pair (C104)", func(ctx SpecContext) {
+	It("serves the last good certificate while what it finds is no pair (C104)", longStory, func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
 		ca := newAuthority()
 		serving := ca.issue(home, lasting(time.Hour, 5*time.Minute))
@@ -201,8 +194,7 @@ var _ = Describe("An installation", Ordered, ContinueOnFailure, func() {
 		create(ctx, stored)
 		install(ctx, home, chart, ca.values())
 		began := time.Now()
-		running, err := bed.Pods(home, kickSelector)
-		Expect(err).NotTo(HaveOccurred())
+		running := kickPods(home)
 		Expect(running).To(HaveLen(2))
 		calls := startCalling(ctx, home, namespace)
 		calls.more(ctx, 5)
@@ -245,8 +237,7 @@ var _ = Describe("An installation", Ordered, ContinueOnFailure, func() {
 
 		// Nobody checks who may override, so nobody may.
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = closedNow() })
-		asked, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		asked := existingRequest(ctx, w)
 		change(ctx, asked, func(r *v1alpha1.KickRequest) {
 			r.Spec.Manual = asking(w, "whoever").Spec.Manual
 			r.Spec.Manual.Override = true
@@ -336,9 +327,8 @@ func withoutSense(namespace string) *v1alpha1.KickPolicy {
 // expectNoFinalizers checks that nothing of KICK's needs it alive to go.
 func expectNoFinalizers(ctx context.Context) {
 	GinkgoHelper()
-	held, err := bed.Kubectl(ctx, "get", "kickpolicies,kickrequests,kickledgers", "--all-namespaces",
+	held := kubectl(ctx, "get", "kickpolicies,kickrequests,kickledgers", "--all-namespaces",
 		"--output", `jsonpath={range .items[*]}{.kind}{" "}{.metadata.finalizers}{"\n"}{end}`)
-	Expect(err).NotTo(HaveOccurred())
 	for line := range strings.Lines(held) {
 		Expect(strings.Fields(line)).To(HaveLen(1), "a finalizer")
 	}

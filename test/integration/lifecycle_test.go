@@ -30,9 +30,7 @@ func manifest(object client.Object) string {
 	object.GetObjectKind().SetGroupVersionKind(gvk)
 	text, err := yaml.Marshal(object)
 	Expect(err).NotTo(HaveOccurred())
-	path := filepath.Join(GinkgoT().TempDir(), "manifest.yaml")
-	Expect(os.WriteFile(path, text, 0o600)).To(Succeed())
-	return path
+	return rawManifest(string(text))
 }
 
 func ownedBy(w *appsv1.Deployment) []metav1.OwnerReference {
@@ -66,8 +64,7 @@ var _ = Describe("Adopting a running cluster", func() {
 		rolledOut(ctx, stale...)
 		nextSecond()
 		rewrite(ctx, staleSource, "2")
-		_, err := bed.Kubectl(ctx, "annotate", "secret", "fresh", "--namespace", namespace, "touched=yes")
-		Expect(err).NotTo(HaveOccurred())
+		kubectl(ctx, "annotate", "secret", "fresh", "--namespace", namespace, "touched=yes")
 
 		create(ctx, everything(namespace))
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, fresh...)
@@ -123,11 +120,9 @@ var _ = Describe("A restart", func() {
 		rewrite(ctx, source, "2")
 		// web-1 goes first. Once it runs it has read the second value, and the third is news to it.
 		Eventually(func(g Gomega) {
-			refresh(ctx, w)
 			first := &corev1.Pod{}
 			g.Expect(k8s.Get(ctx, client.ObjectKey{Namespace: namespace, Name: "web-1"}, first)).To(Succeed())
-			g.Expect(w.Status.UpdateRevision).NotTo(Equal(w.Status.CurrentRevision))
-			g.Expect(first.Labels).To(HaveKeyWithValue(appsv1.ControllerRevisionHashLabelKey, w.Status.UpdateRevision))
+			g.Expect(first.Annotations).To(HaveKey(v1alpha1.RestartedAtAnnotation))
 			g.Expect(first.Status.Phase).To(Equal(corev1.PodRunning))
 		}).WithContext(ctx).Should(Succeed())
 		nextSecond()
@@ -141,11 +136,16 @@ var _ = Describe("A restart", func() {
 	It("is not followed by another for a change that its Pods have started after", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
-		w := deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "8s"))
-		adopted(ctx, namespace, source, w)
+		w := deployment(namespace, "web", envFromSecret("db"), held)
+		create(ctx, source, w)
+		rolledOutByHand(ctx, w)
+		adopted(ctx, namespace)
 		rewrite(ctx, source, "2")
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(2))
 		rewrite(ctx, source, "3")
+		nextSecond()
+		barrier(ctx, namespace)
+		rolledOutByHand(ctx, w)
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		barrier(ctx, namespace)
 		restarted(ctx, 1, w)
@@ -164,8 +164,7 @@ var _ = Describe("A restart", func() {
 
 		rewrite(ctx, source, "2")
 		reached(ctx, v1alpha1.PhaseFailed, w)
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, w)
 		ready := meta.FindStatusCondition(found.Status.Conditions, v1alpha1.ConditionReady)
 		Expect(ready.Reason).To(Equal(v1alpha1.ReasonRolloutFailed))
 		Expect(meta.IsStatusConditionTrue(found.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
@@ -176,24 +175,8 @@ var _ = Describe("A restart", func() {
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 	}, NodeTimeout(patience*2))
 
-	It("waits while its policy is suspended, and goes on when it is not", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
-		policy := everything(namespace)
-		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
-		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseWaitingForGate, w)
-		restarted(ctx, 0, w)
-		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*2))
-
 	It("is told by an event on the workload", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 		rewrite(ctx, source, "2")
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		Eventually(func() (string, error) {
@@ -203,7 +186,7 @@ var _ = Describe("A restart", func() {
 })
 
 var _ = Describe("The manager", func() {
-	It("does nothing at all when it is restarted or killed and nothing has changed (C118)", func(ctx SpecContext) {
+	It("does nothing at all when it is restarted or killed and nothing has changed (C118)", longStory, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		var objects, workloads []client.Object
 		for i := range lasting(20, 100) {
@@ -221,8 +204,7 @@ var _ = Describe("The manager", func() {
 		mark, other := bed.Audit().Mark(), newNamespace(ctx)
 		create(ctx, everything(other))
 		for range lasting(1, 5) {
-			running, err := bed.Pods(kickNamespace, kickSelector)
-			Expect(err).NotTo(HaveOccurred())
+			running := kickPods(kickNamespace)
 			for _, process := range running {
 				process.Kill()
 			}

@@ -41,8 +41,7 @@ var _ = Describe("Whoever reads the metrics", func() {
 		create(ctx, account)
 		ticket := &authenticationv1.TokenRequest{}
 		Expect(k8s.SubResource("token").Create(ctx, account, ticket)).To(Succeed())
-		running, err := bed.Pods(kickNamespace, kickSelector)
-		Expect(err).NotTo(HaveOccurred())
+		running := kickPods(kickNamespace)
 		process := running[0]
 
 		for header, complaint := range map[string]string{

@@ -15,7 +15,7 @@ import (
 
 // itHeedsItsReceiver are specs of a KickNotification, while its hosts are permitted.
 func itHeedsItsReceiver() {
-	It("sends nothing in the pause that the receiver asks for, also after a restart of KICK", func(ctx SpecContext) {
+	It("sends nothing in the pause that the receiver asks for, also after a restart of KICK", longStory, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		hook := newReceiver()
 		hook.answers(func(w http.ResponseWriter, _ *http.Request) {
@@ -40,11 +40,9 @@ func itHeedsItsReceiver() {
 	}, NodeTimeout(patience*3))
 
 	It("sends nothing once the receiver is gone, until the Secret changes", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
+		namespace, source, w := adoptedWeb(ctx)
 		archived, hook := newReceiver(), newReceiver()
 		archived.answers(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusGone) })
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
 		n := notification(namespace, "ops")
 		watching(ctx, archived, n)
 		rewrite(ctx, source, "2")

@@ -70,11 +70,11 @@ func leakOf(ctx context.Context, namespace string) []string {
 }
 
 // The hosts that messages may go to are those of these specs while they run.
-var _ = Describe("A KickNotification", Ordered, func() {
+var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 	BeforeAll(func(ctx SpecContext) { permitHosts(ctx, "http://127.0.0.1:*") }, NodeTimeout(patience*2))
 	AfterAll(func(ctx SpecContext) { permitHosts(ctx) }, NodeTimeout(patience*2))
 
-	It("tells how restarts end, in each format, and what waits too long", func(ctx SpecContext) {
+	It("tells how restarts end, in each format", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		plain, clouds, slack := newReceiver(), newReceiver(), newReceiver()
 		good, bad := secret(namespace, "good", "1"), secret(namespace, "bad", "1")
@@ -110,22 +110,25 @@ var _ = Describe("A KickNotification", Ordered, func() {
 		Expect(ids(clouds.got())).To(Equal(ids(plain.got())))
 		Expect(ids(slack.got())).To(Equal(ids(plain.got())))
 
-		change(ctx, notification(namespace, "plain"), func(n *v1alpha1.KickNotification) {
-			n.Spec.WaitingThreshold = &metav1.Duration{Duration: time.Minute}
-		})
+		Expect(leakOf(ctx, namespace)).To(BeEmpty())
+	}, NodeTimeout(patience*4))
+
+	It("reports a request that waits too long", longStory, func(ctx SpecContext) {
+		namespace, source, _ := adoptedWeb(ctx)
+		hook, n := newReceiver(), notification(namespace, "ops")
+		n.Spec.WaitingThreshold = lasts(time.Minute)
+		watching(ctx, hook, n)
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
-		rewrite(ctx, good, "3")
-		Eventually(func() []string { return plain.about("web") }).WithContext(ctx).Should(Equal([]string{"Succeeded", "WaitingTooLong"}))
-		Expect(plain.got()[2].body).To(HaveKeyWithValue("reason", v1alpha1.ReasonPolicySuspended))
+		rewrite(ctx, source, "2")
+		Eventually(func() []string { return hook.about("web") }).WithContext(ctx).Should(Equal([]string{"WaitingTooLong"}))
+		Expect(hook.got()[0].body).To(HaveKeyWithValue("reason", v1alpha1.ReasonPolicySuspended))
 		Expect(leakOf(ctx, namespace)).To(BeEmpty())
 	}, NodeTimeout(patience*4))
 
 	It("tries again with the same id while the receiver fails, and holds up no restart", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
+		namespace, source, w := adoptedWeb(ctx)
 		hook := newReceiver()
 		hook.answers(status500)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
 		n := notification(namespace, "ops")
 		watching(ctx, hook, n)
 
@@ -146,7 +149,7 @@ var _ = Describe("A KickNotification", Ordered, func() {
 		Expect(ids(hook.tried())).To(HaveLen(2))
 	}, NodeTimeout(patience*3))
 
-	It("does not let the others wait for a receiver that does not answer", func(ctx SpecContext) {
+	It("does not let the others wait for a receiver that does not answer", longStory, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		slow, hook := newReceiver(), newReceiver()
 		release := make(chan struct{})
@@ -168,26 +171,9 @@ var _ = Describe("A KickNotification", Ordered, func() {
 		Expect(failing.Message).To(HavePrefix("the receiver does not answer in time"))
 	}, NodeTimeout(patience*2))
 
-	It("follows no redirect, and repeats nothing of what it was answered", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		hook, elsewhere := newReceiver(), newReceiver()
-		hook.answers(http.RedirectHandler(elsewhere.server.URL+"/"+hookToken, http.StatusTemporaryRedirect).ServeHTTP)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
-		n := notification(namespace, "ops")
-		watching(ctx, hook, n)
-		rewrite(ctx, source, "2")
-		Expect(notifying(ctx, n, v1alpha1.ReasonDeliveryFailing).Message).To(ContainSubstring("redirects are not followed"))
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		Expect(elsewhere.tried()).To(BeEmpty())
-		Expect(leakOf(ctx, namespace)).To(BeEmpty())
-	}, NodeTimeout(patience*2))
-
-	It("tells at least once across a restart of KICK, and not again what it has told", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
+	It("tells at least once across a restart of KICK, and not again what it has told", longStory, func(ctx SpecContext) {
+		namespace, source, w := adoptedWeb(ctx)
 		hook := newReceiver()
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
 		n := notification(namespace, "ops")
 		watching(ctx, hook, n)
 		rewrite(ctx, source, "2")
@@ -226,10 +212,8 @@ var _ = Describe("A KickNotification", Ordered, func() {
 	itHeedsItsReceiver()
 
 	It("says why it cannot send, and goes on once that is mended", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
+		namespace, source, w := adoptedWeb(ctx)
 		hook := newReceiver()
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
 		n := notification(namespace, "ops")
 		nextSecond()
 		create(ctx, n)

@@ -32,8 +32,7 @@ func distinct(expression *regexp.Regexp, text string) []string {
 func scrapeAll(ctx SpecContext) string {
 	GinkgoHelper()
 	var all strings.Builder
-	running, err := bed.Pods(kickNamespace, kickSelector)
-	Expect(err).NotTo(HaveOccurred())
+	running := kickPods(kickNamespace)
 	for _, process := range running {
 		all.WriteString(scrape(ctx, process))
 	}
@@ -47,9 +46,8 @@ var _ = Describe("The metrics of a running KICK", func() {
 		barrier(ctx, namespace)
 		exported := scrapeAll(ctx)
 
-		rendered, err := bed.Helm(ctx, "template", "kick", "../../charts/kick", "--api-versions", "cert-manager.io/v1",
+		rendered := helm(ctx, "template", "kick", "../../charts/kick", "--api-versions", "cert-manager.io/v1",
 			"--set", "metrics.prometheusRule.enabled=true", "--show-only", "templates/monitoring.yaml")
-		Expect(err).NotTo(HaveOccurred(), rendered)
 		queries := strings.Join(regexp.MustCompile(`(?m)^ *expr: .*$`).FindAllString(rendered, -1), "\n")
 		used := distinct(metricName, queries)
 		Expect(len(used)).To(BeNumerically(">", 5), queries)
@@ -115,8 +113,7 @@ var _ = Describe("Which source restarted which workload", func() {
 		rewrite(ctx, sources[2], after)
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, w)
 		Expect(found.Status.Causes).To(ConsistOf(And(
 			HaveField("Kind", v1alpha1.Secret), HaveField("Name", "c"), HaveField("Keys", []string{"key"}), HaveField("ChangedAt.Time", Not(BeZero())))))
 		changed, stamped := found.Status.Causes[0].ChangedAt, found.Status.CurrentRollout.StartedAt

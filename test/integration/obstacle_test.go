@@ -27,13 +27,12 @@ func podQuota(namespace, pods string) *corev1.ResourceQuota {
 // verdictOf is the message of the request of a workload.
 func verdictOf(ctx SpecContext, w client.Object) string {
 	GinkgoHelper()
-	found, err := requestOf(ctx, w)
-	Expect(err).NotTo(HaveOccurred())
+	found := existingRequest(ctx, w)
 	return meta.FindStatusCondition(found.Status.Conditions, v1alpha1.ConditionReady).Message
 }
 
 var _ = Describe("A restart whose Pods are refused", func() {
-	It("names the quota", func(ctx SpecContext) {
+	It("names the quota, and succeeds once the quota is raised", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		// A Deployment needs one Pod more, a StatefulSet gets its own back only if there is room.
@@ -51,5 +50,9 @@ var _ = Describe("A restart whose Pods are refused", func() {
 		for _, w := range []client.Object{surging, replacing} {
 			Expect(verdictOf(ctx, w)).To(ContainSubstring("exceeded quota: small"))
 		}
+
+		change(ctx, podQuota(namespace, "2"), func(q *corev1.ResourceQuota) { q.Spec = podQuota(namespace, "10").Spec })
+		reached(ctx, v1alpha1.PhaseSucceeded, surging)
+		restarted(ctx, 1, surging)
 	}, NodeTimeout(patience*2))
 })

@@ -60,6 +60,9 @@ func member(ctx context.Context, namespace, user, role string) []string {
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
 		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: user}},
 	})
+	Eventually(func() error { // The API server authorizes from a cache.
+		return clientOf(bed.As(user)).List(ctx, &v1alpha1.KickPolicyList{}, client.InNamespace(namespace))
+	}).WithContext(ctx).Should(Succeed())
 	return []string{"--as", user}
 }
 
@@ -71,9 +74,7 @@ func nextNight() (v1alpha1.Schedule, string) {
 
 var _ = Describe("kubectl kick status", func() {
 	It("shows what waits, for what, and until when", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 		viewer := member(ctx, namespace, "victor", "view")
 		Eventually(func() string {
 			_, complaints, _ := kick(ctx, append([]string{"status", "-n", namespace}, viewer...)...)
@@ -135,8 +136,7 @@ var _ = Describe("kubectl kick restart", func() {
 			ContainSubstring("asked for a restart"), ContainSubstring("RollingOut"), ContainSubstring("Succeeded")))
 		live(ctx, w)
 		restarted(ctx, 1, w)
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, w)
 		Expect(found.Spec.Manual.RequestedBy).To(Equal("edith"))
 		Expect(found.Spec.Manual.Reason).To(Equal("new licence"))
 

@@ -56,6 +56,7 @@ func rolledOutByHand(ctx context.Context, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {
 		Eventually(func(g Gomega) {
+			unlabelled(ctx, testbed.LabelHold, w)
 			unlabelled(ctx, testbed.LabelNeverReady, w)
 			g.Expect(complete(ctx, w)).To(BeTrue())
 		}).WithContext(ctx).Should(Succeed())

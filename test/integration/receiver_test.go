@@ -149,9 +149,8 @@ func permitHosts(ctx context.Context, hosts ...string) {
 	GinkgoHelper()
 	list, err := json.Marshal(append([]string{}, hosts...))
 	Expect(err).NotTo(HaveOccurred())
-	output, err := bed.Helm(ctx, "upgrade", "kick", "../../charts/kick", "--namespace", kickNamespace,
+	helm(ctx, "upgrade", "kick", "../../charts/kick", "--namespace", kickNamespace,
 		"--force-conflicts", "--reuse-values", "--set-json", "notifications.allowedHosts="+string(list), "--wait", "--timeout", "3m")
-	Expect(err).NotTo(HaveOccurred(), output)
 }
 
 // notifying waits until the condition Ready of a notification has the reason, and returns the condition.

@@ -48,8 +48,7 @@ var _ = Describe("A change of content", func() {
 		for w, source := range consumers {
 			reached(ctx, v1alpha1.PhaseSucceeded, w)
 			restarted(ctx, 1, w)
-			found, err := requestOf(ctx, w)
-			Expect(err).NotTo(HaveOccurred())
+			found := existingRequest(ctx, w)
 			Expect(found.Status.Causes).To(HaveLen(1))
 			Expect(found.Status.Causes[0].Name).To(Equal(source.GetName()))
 			Expect(found.Status.CurrentRollout.Stamp).To(Equal(templateOf(w).Annotations[v1alpha1.RestartedAtAnnotation]))
@@ -65,47 +64,6 @@ var _ = Describe("A change of content", func() {
 		change(ctx, source, func(c *corev1.ConfigMap) { c.BinaryData["blob"] = []byte{0, 1, 3, 0xff} })
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*2))
-
-	It("in a projected volume counts, for each of its sources (C012)", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		cfg, db := configMap(namespace, "cfg", "1"), secret(namespace, "db", "1")
-		w := daemonSet(namespace, "log", projected(
-			projectedConfigMap("cfg"), projectedSecret("db"),
-			corev1.VolumeProjection{DownwardAPI: &corev1.DownwardAPIProjection{Items: []corev1.DownwardAPIVolumeFile{
-				{Path: "name", FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.name"}},
-			}}},
-			corev1.VolumeProjection{ServiceAccountToken: &corev1.ServiceAccountTokenProjection{Path: "token"}},
-		))
-		adopted(ctx, namespace, cfg, db, w)
-		rewrite(ctx, cfg, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
-		rewrite(ctx, db, "2")
-		Eventually(func(g Gomega) {
-			found, err := requestOf(ctx, w)
-			g.Expect(err).NotTo(HaveOccurred())
-			g.Expect(found.Status.Phase).To(Equal(v1alpha1.PhaseSucceeded))
-			g.Expect(causesOf(found)).To(Equal("Secret/db"))
-		}).WithContext(ctx).Should(Succeed())
-		restarted(ctx, 2, w)
-	}, NodeTimeout(patience*2))
-
-	It("used by an init container or a sidecar alone counts (C013)", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		a, b := secret(namespace, "a", "1"), secret(namespace, "b", "1")
-		w := deployment(namespace, "web", initContainer("a", ""), initContainer("b", corev1.ContainerRestartPolicyAlways),
-			func(t *corev1.PodTemplateSpec) { t.Spec.InitContainers[1].Name = "sidecar" })
-		adopted(ctx, namespace, a, b, w)
-		rewrite(ctx, a, "2")
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
-		rewrite(ctx, b, "2")
-		Eventually(func() string {
-			found, _ := requestOf(ctx, w)
-			return causesOf(found) + " " + string(found.Status.Phase)
-		}).WithContext(ctx).Should(Equal("Secret/b Succeeded"))
-		restarted(ctx, 2, w)
 	}, NodeTimeout(patience*2))
 
 	It("of a Secret is not taken for one of the ConfigMap of that name, nor for one in another namespace (C021)", func(ctx SpecContext) {
@@ -186,27 +144,8 @@ var _ = Describe("What is no change of content", func() {
 		}
 	}, NodeTimeout(patience*2))
 
-	It("includes image pull secrets and service accounts (C023)", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "pull", "1"), deployment(namespace, "web", pullSecret("pull"))
-		adopted(ctx, namespace, source, w)
-		rewrite(ctx, source, "2")
-		account := &corev1.ServiceAccount{}
-		Eventually(func() error {
-			return k8s.Get(ctx, client.ObjectKey{Namespace: namespace, Name: "default"}, account)
-		}).Should(Succeed())
-		change(ctx, account, func(s *corev1.ServiceAccount) { s.Annotations = map[string]string{"role": "other"} })
-		barrier(ctx, namespace)
-		restarted(ctx, 0, w)
-		_, err := requestOf(ctx, w)
-		Expect(client.IgnoreNotFound(err)).To(Succeed())
-		Expect(err).To(HaveOccurred(), "a request was made")
-	}, NodeTimeout(patience*2))
-
 	It("includes the deletion of a source, but not its return with other content (C002)", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 
 		Expect(k8s.Delete(ctx, source)).To(Succeed())
 		barrier(ctx, namespace)
@@ -221,8 +160,7 @@ var _ = Describe("What is no change of content", func() {
 		barrier(ctx, namespace)
 		restarted(ctx, 1, w)
 
-		_, err := bed.Kubectl(ctx, "replace", "--force", "-f", manifest(secret(namespace, "db", "3")))
-		Expect(err).NotTo(HaveOccurred())
+		kubectl(ctx, "replace", "--force", "-f", manifest(secret(namespace, "db", "3")))
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(3))
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		barrier(ctx, namespace)

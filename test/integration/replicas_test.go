@@ -21,8 +21,7 @@ func leader(ctx context.Context) testbed.PodProcess {
 	GinkgoHelper()
 	var leads []testbed.PodProcess
 	Eventually(func(g Gomega) {
-		running, err := bed.Pods(kickNamespace, kickSelector)
-		g.Expect(err).NotTo(HaveOccurred())
+		running := kickPods(kickNamespace)
 		leads = nil
 		for _, process := range running {
 			if total(scrape(ctx, process), `leader_election_master_status\{name="kick"\}`) == 1 {
@@ -46,51 +45,39 @@ func stampWrites(namespace string, since testbed.AuditMark) map[int]int {
 	return codes
 }
 
-// replicated runs KICK with a number of replicas, and with two after the spec.
-func replicated(ctx context.Context, replicas int32) {
-	GinkgoHelper()
-	upgrade := func(ctx context.Context, replicas int32) {
-		GinkgoHelper()
-		output, err := upgradeKick(ctx, fmt.Sprintf("replicas=%d", replicas))
-		Expect(err).NotTo(HaveOccurred(), output)
-		Eventually(func() ([]testbed.PodProcess, error) { return bed.Pods(kickNamespace, kickSelector) }).
-			WithContext(ctx).Should(HaveLen(int(replicas)))
-	}
-	DeferCleanup(func(ctx SpecContext) { upgrade(ctx, 2) })
-	upgrade(ctx, replicas)
-}
-
 var _ = Describe("Several replicas", func() {
-	for _, replicas := range []int32{2, 3} {
-		It(fmt.Sprintf("restart each workload once, also when the leader of the %d dies over it (C122)", replicas), func(ctx SpecContext) {
-			replicated(ctx, replicas)
-			namespace, number := newNamespace(ctx), lasting(10, 50)
-			source := secret(namespace, "db", "1")
-			objects, workloads := []client.Object{source}, []client.Object{}
-			for i := range number {
-				workloads = append(workloads, deployment(namespace, fmt.Sprintf("web-%d", i), envFromSecret("db")))
-			}
-			adopted(ctx, namespace, append(objects, workloads...)...)
+	DescribeTable("restart each workload once, even if the leader dies meanwhile", func(ctx SpecContext, replicas int32) {
+		DeferCleanup(configureKick, "replicas=2")
+		configureKick(ctx, fmt.Sprintf("replicas=%d", replicas))
+		namespace, number := newNamespace(ctx), lasting(10, 50)
+		source := secret(namespace, "db", "1")
+		objects, workloads := []client.Object{source}, []client.Object{}
+		for i := range number {
+			workloads = append(workloads, deployment(namespace, fmt.Sprintf("web-%d", i), envFromSecret("db")))
+		}
+		adopted(ctx, namespace, append(objects, workloads...)...)
 
-			began := bed.Audit().Mark()
-			rewrite(ctx, source, "2")
-			Eventually(func() map[int]int { return stampWrites(namespace, began) }).WithContext(ctx).Should(HaveKeyWithValue(200, number))
-			reached(ctx, v1alpha1.PhaseSucceeded, workloads...)
-			restarted(ctx, 1, workloads...)
+		began := bed.Audit().Mark()
+		rewrite(ctx, source, "2")
+		Eventually(func() map[int]int { return stampWrites(namespace, began) }).WithContext(ctx).Should(HaveKeyWithValue(200, number))
+		reached(ctx, v1alpha1.PhaseSucceeded, workloads...)
+		restarted(ctx, 1, workloads...)
 
-			leads := leader(ctx)
-			rewrite(ctx, source, "3")
-			Eventually(func() map[int]int { return stampWrites(namespace, began) }).WithContext(ctx).WithPolling(glance / 10).
-				Should(HaveKeyWithValue(200, BeNumerically(">", number)))
-			leads.Kill()
-			for _, w := range workloads {
-				Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(3), w.GetName())
-			}
-			reached(ctx, v1alpha1.PhaseSucceeded, workloads...)
-			barrier(ctx, namespace)
-			restarted(ctx, 2, workloads...)
-		}, NodeTimeout(lasting(patience*4, patience*8)))
-	}
+		leads := leader(ctx)
+		rewrite(ctx, source, "3")
+		Eventually(func() map[int]int { return stampWrites(namespace, began) }).WithContext(ctx).WithPolling(glance / 10).
+			Should(HaveKeyWithValue(200, BeNumerically(">", number)))
+		leads.Kill()
+		for _, w := range workloads {
+			Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(3), w.GetName())
+		}
+		reached(ctx, v1alpha1.PhaseSucceeded, workloads...)
+		barrier(ctx, namespace)
+		restarted(ctx, 2, workloads...)
+	},
+		Entry("with two replicas", int32(2), NodeTimeout(patience*8)),
+		Entry("with three replicas", longStory, int32(3), NodeTimeout(patience*8)),
+	)
 
 	It("without a leader are refused by chart and manager (C122)", func(ctx SpecContext) {
 		output, err := upgradeKick(ctx, "leaderElection.enabled=false")

@@ -46,7 +46,11 @@ func granted(ctx context.Context, namespace, user string, verbs ...string) clien
 		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: user}},
 	}
 	create(ctx, role, binding)
-	return clientOf(bed.As(user))
+	c := clientOf(bed.As(user))
+	Eventually(func() error { // The API server authorizes from a cache.
+		return client.IgnoreNotFound(c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: "none"}, &v1alpha1.KickRequest{}))
+	}).WithContext(ctx).Should(Succeed())
+	return c
 }
 
 var _ = Describe("A request for a restart by hand", func() {
@@ -116,8 +120,7 @@ var _ = Describe("A request for a restart by hand", func() {
 			output, err := shell(ctx, commandIn(denial.Error()))
 			Expect(err).NotTo(HaveOccurred(), output)
 			Expect(output).To(ContainSubstring("kickrequest.kick.dev/statefulset-db serverside-applied"))
-			asked, err := requestOf(ctx, w)
-			Expect(err).NotTo(HaveOccurred())
+			asked := existingRequest(ctx, w)
 			Expect(asked.Spec.Manual).NotTo(BeNil())
 			Expect(asked.Spec.Manual.RequestedBy).To(Equal("admin"))
 			Expect(asked.Spec.Manual.RequestedAt.Time).To(BeTemporally(">=", begin))
@@ -127,8 +130,7 @@ var _ = Describe("A request for a restart by hand", func() {
 		_, denial := bed.Kubectl(ctx, "rollout", "restart", "statefulset/db", "-n", namespace)
 		output, err := shell(ctx, strings.Replace(commandIn(denial.Error()), `"override":false`, `"override":true`, 1))
 		Expect(err).NotTo(HaveOccurred(), output)
-		asked, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		asked := existingRequest(ctx, w)
 		Expect(asked.Spec.Manual.Override).To(BeTrue())
 	}, NodeTimeout(patience))
 })

@@ -9,6 +9,8 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/test/testbed"
@@ -16,9 +18,7 @@ import (
 
 var _ = Describe("A Secret whose annotations change all the time", func() {
 	It("is read about once a second, and restarts its consumer once for a change", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
+		namespace, source, w := adoptedWeb(ctx)
 		mark := bed.Audit().Mark()
 
 		// Whoever writes the content writes the annotations, too, so that nothing but the content tells the one from the other.
@@ -44,7 +44,8 @@ var _ = Describe("A Secret whose annotations change all the time", func() {
 		lasted := writes[len(writes)-1].Time.Sub(writes[0].Time)
 		Expect(len(reads)).To(BeNumerically("<=", 3+2*int(lasted/time.Second)), "%d writes in %s", len(writes), lasted)
 
-		rewrite(ctx, source, "2")
+		// An update could lose every race against the annotations.
+		Expect(k8s.Patch(ctx, source, client.RawPatch(types.MergePatchType, []byte(`{"stringData":{"key":"2"}}`)))).To(Succeed())
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		Expect(revisions(ctx, w)).To(Equal(2))
 	}, NodeTimeout(patience*2))

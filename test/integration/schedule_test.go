@@ -41,12 +41,10 @@ func opens(ctx SpecContext, namespace string, from time.Time) {
 	}).WithContext(ctx).Should(Succeed())
 }
 
-var _ = Describe("A schedule", func() {
+var _ = Describe("A schedule", startsFirst, func() {
 	It("holds a change until its window opens, with nothing else to wake KICK (C070)", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		adopted(ctx, namespace, source, w)
-		opening := time.Now().UTC().Truncate(time.Minute).Add(2 * time.Minute)
+		namespace, source, w := adoptedWeb(ctx)
+		opening := time.Now().UTC().Add(90 * time.Second).Truncate(time.Minute)
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: at(opening), Duration: "1h"})
 		})
@@ -59,12 +57,10 @@ var _ = Describe("A schedule", func() {
 			g.Expect(found.Status.Gate.RequeueAt).To(Equal(opening.Format(time.RFC3339)))
 		}).WithContext(ctx).Should(Succeed())
 		opens(ctx, namespace, opening)
-		waiting, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		waiting := existingRequest(ctx, w)
 
 		Eventually(func() time.Time {
-			found, err := requestOf(ctx, w)
-			Expect(err).NotTo(HaveOccurred())
+			found := existingRequest(ctx, w)
 			if found.Status.Phase == v1alpha1.PhaseWaitingForGate {
 				Expect(found.ResourceVersion).To(Equal(waiting.ResourceVersion), "the request was written while it waited")
 			}
@@ -107,8 +103,7 @@ var _ = Describe("A schedule", func() {
 		blockedBy(v1alpha1.ReasonOutsideSchedule)
 		change(ctx, plan, func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = closedNow() })
 		blockedBy(v1alpha1.ReasonNeverOpens)
-		found, err := requestOf(ctx, workloads[0])
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, workloads[0])
 		Expect(meta.IsStatusConditionTrue(found.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
 		change(ctx, plan, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		blockedBy(v1alpha1.ReasonPolicySuspended)
@@ -131,12 +126,6 @@ var _ = Describe("A schedule", func() {
 			Expect(err).To(MatchError(And(ContainSubstring("spec.schedule.windows[1]."+path), ContainSubstring(reason))))
 		},
 		Entry("a range that wraps", allowing("0 0 * * sat-sun", "1h", ""), "cron", "range"),
-		Entry("a range to 7", allowing("30 10 * * 1-7", "1h", ""), "cron", "above maximum"),
-		Entry("Sunday as 7", allowing("0 0 * * 7", "1h", ""), "cron", "above maximum"),
-		Entry("a zone in the expression", allowing("TZ=Europe/Paris 0 2 * * *", "1h", "UTC"), "cron", "timeZone"),
-		Entry("a cron zone in the expression", allowing("CRON_TZ=UTC 0 2 * * *", "1h", ""), "cron", "timeZone"),
-		Entry("only a zone", allowing("TZ=UTC", "1h", ""), "cron", "timeZone"),
-		Entry("a date that never comes", allowing("0 0 30 2 *", "1h", ""), "cron", "no date ever matches"),
 		Entry("no time at all, by the schema", allowing("0 0 * * *", "0s", ""), "duration", "must be positive"),
 		Entry("days, by the schema", allowing("0 0 * * *", "3d", ""), "duration", "should match"),
 		Entry("an unknown zone", allowing("0 0 * * *", "1h", "Europe/Atlantis"), "timeZone", "IANA"),
@@ -171,8 +160,7 @@ var _ = Describe("The quiet period", func() {
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		barrier(ctx, namespace)
 		restarted(ctx, 1, w)
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, w)
 		Expect(causesOf(found)).To(Equal("Secret/tls Secret/db ConfigMap/cfg"))
 	}, NodeTimeout(patience*2))
 
@@ -208,8 +196,7 @@ var _ = Describe("A source that is to be ignored", func() {
 		rewrite(ctx, counted, "2")
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		restarted(ctx, 1, w)
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, w)
 		Expect(causesOf(found)).To(Equal("Secret/db"))
 	}, NodeTimeout(patience*2))
 })

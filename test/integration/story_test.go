@@ -92,6 +92,14 @@ func requestOf(ctx context.Context, w client.Object) (*v1alpha1.KickRequest, err
 	return found, k8s.Get(ctx, name, found)
 }
 
+// existingRequest reads the request of a workload, and fails the spec if there is none.
+func existingRequest(ctx context.Context, w client.Object) *v1alpha1.KickRequest {
+	GinkgoHelper()
+	found, err := requestOf(ctx, w)
+	Expect(err).NotTo(HaveOccurred())
+	return found
+}
+
 // reached waits until the request of each workload is in the phase.
 func reached(ctx context.Context, phase v1alpha1.Phase, workloads ...client.Object) {
 	GinkgoHelper()
@@ -133,6 +141,8 @@ func revisions(ctx context.Context, w client.Object) int {
 func restarted(ctx context.Context, times int, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {
+		// A request may still show the success of the previous restart, so the new revision may be yet to come.
+		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(BeNumerically(">", times), w.GetName())
 		rolledOut(ctx, w)
 		Expect(revisions(ctx, w)).To(Equal(1+times), "revisions of %s %s", kindOf(w), w.GetName())
 		if times == 0 {
@@ -154,6 +164,15 @@ func adopted(ctx context.Context, namespace string, objects ...client.Object) {
 	rolledOut(ctx, workloads...)
 	create(ctx, everything(namespace))
 	barrier(ctx, namespace)
+}
+
+// adoptedWeb makes a namespace in which KICK has adopted the Deployment web, which consumes the Secret db.
+func adoptedWeb(ctx context.Context) (namespace string, source *corev1.Secret, w *appsv1.Deployment) {
+	GinkgoHelper()
+	namespace = newNamespace(ctx)
+	source, w = secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+	adopted(ctx, namespace, source, w)
+	return namespace, source, w
 }
 
 // barriers numbers the canaries.
@@ -208,8 +227,7 @@ func scaleKick(ctx context.Context, replicas int32) {
 	Eventually(func(g Gomega) {
 		g.Expect(k8s.Get(ctx, client.ObjectKeyFromObject(kick), kick)).To(Succeed())
 		g.Expect(kick.Status.ReadyReplicas).To(Equal(replicas))
-		running, err := bed.Pods(kickNamespace, kickSelector)
-		g.Expect(err).NotTo(HaveOccurred())
+		running := kickPods(kickNamespace)
 		g.Expect(running).To(HaveLen(int(replicas)))
 	}).WithContext(ctx).Should(Succeed())
 }

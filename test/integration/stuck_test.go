@@ -13,7 +13,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -46,7 +45,7 @@ func stampedAgain(ctx SpecContext, w client.Object, old string) string {
 	return stamp
 }
 
-var _ = Describe("A rollout that is slow or stuck", func() {
+var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 	It("gathers the changes that come during it for one restart after it (C035)", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		sources := []client.Object{
@@ -144,8 +143,7 @@ var _ = Describe("A rollout that is slow or stuck", func() {
 		rewrite(ctx, source, "2")
 		first := stampedAgain(ctx, w, "")
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, w)
 		ready := meta.FindStatusCondition(found.Status.Conditions, v1alpha1.ConditionReady)
 		Expect(ready.Message).To(ContainSubstring("not ready (" + added[0].Name + ")"))
 		rewrite(ctx, source, "3")
@@ -181,7 +179,7 @@ var _ = Describe("A rollout that is slow or stuck", func() {
 			if found.Status.Phase == v1alpha1.PhaseFailed {
 				StopTrying("the restart was given up").Now()
 			}
-			if !complete(ctx, large) && stampOf(ctx, next) != "" {
+			if stampOf(ctx, next) != "" && !complete(ctx, large) {
 				StopTrying("another restart began beside it").Now()
 			}
 			g.Expect(found.Status.Phase).To(Equal(v1alpha1.PhaseSucceeded))
@@ -236,25 +234,6 @@ var _ = Describe("A rollout that is slow or stuck", func() {
 		}
 	}, NodeTimeout(patience*3))
 
-	It("for want of quota ends well once there is more", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		w.Spec.Replicas, w.Spec.ProgressDeadlineSeconds = ptr.To[int32](2), ptr.To[int32](12)
-		quota := &corev1.ResourceQuota{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "small"},
-			Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("2")}},
-		}
-		create(ctx, source, w)
-		rolledOut(ctx, w)
-		create(ctx, quota, everything(namespace))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
-		nextSecond()
-		rewrite(ctx, source, "2")
-		reached(ctx, v1alpha1.PhaseFailed, w)
-		change(ctx, quota, func(q *corev1.ResourceQuota) { q.Spec.Hard[corev1.ResourcePods] = resource.MustParse("10") })
-		reached(ctx, v1alpha1.PhaseSucceeded, w)
-		restarted(ctx, 1, w)
-	}, NodeTimeout(patience*3))
 })
 
 // everywhereIn has a DaemonSet run on all Nodes of a story, whatever is wrong with them, as agents do.

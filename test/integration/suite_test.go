@@ -39,6 +39,12 @@ const (
 // onEveryVersion is for one spec of each way into KICK: `make test-versions` runs these on several versions of Kubernetes.
 var onEveryVersion = Label("every-version")
 
+// longStory marks specs that mostly wait for real timers, or that repeat another spec at scale. `make test-long` runs them.
+var longStory = Label("long")
+
+// startsFirst marks the slowest containers, so that no process begins one when the other processes are almost done.
+const startsFirst = SpecPriority(1)
+
 // bed is the testbed of the suite, k8s an administrator's client to it.
 var (
 	bed *testbed.Testbed
@@ -61,9 +67,8 @@ var _ = BeforeSuite(func(ctx context.Context) {
 	startTestbed(ctx)
 	DeferCleanup(stopTestbed)
 
-	output, err := bed.Helm(ctx, "install", "kick", "../../charts/kick", "--namespace", kickNamespace, "--create-namespace",
+	helm(ctx, "install", "kick", "../../charts/kick", "--namespace", kickNamespace, "--create-namespace",
 		"--wait", "--timeout", "3m")
-	Expect(err).NotTo(HaveOccurred(), output)
 }, NodeTimeout(15*time.Minute))
 
 // startTestbed starts a control plane and makes it that of the specs.

@@ -16,16 +16,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/testing/collector"
-	"github.com/kick-dev/kick/test/testbed"
 )
-
-// traceTo has the suite's KICK send traces to a URL, or none for the empty one, and waits until the replicas before are gone.
-func traceTo(ctx context.Context, url string) {
-	GinkgoHelper()
-	output, err := upgradeKick(ctx, "tracing.endpoint="+url)
-	Expect(err).NotTo(HaveOccurred(), output)
-	Eventually(func() ([]testbed.PodProcess, error) { return bed.Pods(kickNamespace, kickSelector) }).WithContext(ctx).Should(HaveLen(2))
-}
 
 // collecting starts a collector for a spec.
 func collecting(address string) *collector.Collector {
@@ -56,7 +47,7 @@ func tracesOf(c *collector.Collector, w client.Object) []map[string]collector.Sp
 	return traces
 }
 
-var _ = Describe("Traces", func() {
+var _ = Describe("Traces", startsFirst, func() {
 	It("tell where the time between a change and the end of its restart went, and hold up no restart", func(ctx SpecContext) {
 		c := collecting(collector.Loopback)
 		namespace := newNamespace(ctx)
@@ -66,16 +57,15 @@ var _ = Describe("Traces", func() {
 		rolledOut(ctx, w)
 		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) { s.Restart.QuietPeriod = lasts(quiet) }))
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
-		DeferCleanup(func(ctx SpecContext) { traceTo(ctx, "") })
-		traceTo(ctx, "http://"+c.Address())
+		DeferCleanup(func(ctx SpecContext) { configureKick(ctx, "tracing.endpoint=") })
+		configureKick(ctx, "tracing.endpoint=http://"+c.Address())
 		barrier(ctx, namespace) // A new leader might see a change only after its quiet period.
 
 		rewrite(ctx, source, after)
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(2))
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		Eventually(func() []map[string]collector.Span { return tracesOf(c, w) }).WithContext(ctx).Should(HaveLen(1))
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
+		found := existingRequest(ctx, w)
 		checkTrace(ctx, tracesOf(c, w)[0], found, quiet)
 		var sent strings.Builder
 		for _, request := range c.Requests() {
@@ -90,7 +80,7 @@ var _ = Describe("Traces", func() {
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 
 		By("traces are off")
-		traceTo(ctx, "")
+		configureKick(ctx, "tracing.endpoint=")
 		back := collecting(c.Address())
 		rewrite(ctx, source, "without traces")
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(4))

@@ -12,22 +12,19 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/test/testbed"
 )
 
 // kubectlWait waits for a condition of the request of a Deployment, as a pipeline does.
 func kubectlWait(ctx context.Context, w client.Object, condition string) {
 	GinkgoHelper()
-	output, err := bed.Kubectl(ctx, "wait", "--for=condition="+condition, "kickrequest/deployment-"+w.GetName(),
+	kubectl(ctx, "wait", "--for=condition="+condition, "kickrequest/deployment-"+w.GetName(),
 		"--namespace", w.GetNamespace(), "--timeout", patience.String())
-	Expect(err).NotTo(HaveOccurred(), output)
 }
 
 // live checks that every Pod of a workload runs the template with the stamp of its request.
 func live(ctx context.Context, w client.Object) {
 	GinkgoHelper()
-	found, err := requestOf(ctx, w)
-	Expect(err).NotTo(HaveOccurred())
+	found := existingRequest(ctx, w)
 	pods := podsOf(ctx, w)
 	Expect(pods).NotTo(BeEmpty())
 	for _, pod := range pods {
@@ -41,16 +38,20 @@ var _ = Describe("kubectl wait --for=condition=Ready", func() {
 	It("returns when the new content is live, and not before", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
-		w := deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "3s"))
+		w := deployment(namespace, "web", envFromSecret("db"), unready)
 		w.Spec.Replicas = ptr.To[int32](2)
-		adopted(ctx, namespace, source, w)
+		create(ctx, source, w)
+		rolledOutByHand(ctx, w)
+		adopted(ctx, namespace)
 		for _, value := range []string{"2", "3"} {
 			before := stampOf(ctx, w)
 			rewrite(ctx, source, value)
-			kubectlWait(ctx, w, v1alpha1.ConditionReady+"=false") // the change has been seen
+			stampedAgain(ctx, w, before)
+			barrier(ctx, namespace)
+			kubectlWait(ctx, w, v1alpha1.ConditionReady+"=false") // The new Pods are not ready yet.
+			rolledOutByHand(ctx, w)
 			kubectlWait(ctx, w, v1alpha1.ConditionReady)
 			live(ctx, w)
-			Expect(stampOf(ctx, w)).NotTo(Equal(before))
 		}
 		restarted(ctx, 2, w)
 	}, NodeTimeout(patience*2))

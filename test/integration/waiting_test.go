@@ -13,8 +13,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -51,7 +49,7 @@ var _ = Describe("Minutes later", Ordered, func() {
 		mark = bed.Audit().Mark()
 	}, NodeTimeout(patience*3))
 
-	It("a request that waits has not been written, whatever it waits for", func(ctx SpecContext) {
+	It("a request that waits has not been written, whatever it waits for", longStory, func(ctx SpecContext) {
 		end := time.Now().Add(lasting(2*time.Minute, 10*time.Minute))
 		Eventually(time.Now).WithContext(ctx).WithTimeout(time.Until(end) + patience).WithPolling(time.Second).
 			Should(BeTemporally(">=", end))
@@ -86,7 +84,7 @@ var _ = Describe("Minutes later", Ordered, func() {
 		restarted(ctx, 1, waiting...)
 	}, NodeTimeout(patience))
 
-	It("an operator that resets the template is not fought for ever (C039)", func(ctx SpecContext) {
+	It("an operator that resets the template is not fought for ever (C039)", longStory, func(ctx SpecContext) {
 		Eventually(func(g Gomega) {
 			found, err := requestOf(ctx, fought)
 			g.Expect(err).NotTo(HaveOccurred())
@@ -99,10 +97,9 @@ var _ = Describe("Minutes later", Ordered, func() {
 		Expect(resetter.resets.Load()).To(BeEquivalentTo(4), "the first stamp and three more")
 	}, NodeTimeout(patience*3))
 
-	It("a restart that does not get on can be rolled back, and is not repeated before the next change", func(ctx SpecContext) {
+	It("a restart that does not get on can be rolled back, and is not repeated before the next change", longStory, func(ctx SpecContext) {
 		reached(ctx, v1alpha1.PhaseExecuting, stuck)
-		output, err := bed.Kubectl(ctx, "rollout", "undo", kubectlName(stuck), "-n", stuck.Namespace)
-		Expect(err).NotTo(HaveOccurred(), output)
+		kubectl(ctx, "rollout", "undo", kubectlName(stuck), "-n", stuck.Namespace)
 		reached(ctx, v1alpha1.PhaseFailed, stuck)
 		reasonOf(ctx, v1alpha1.ReasonRolledBack, stuck)
 		barrier(ctx, busy)
@@ -114,7 +111,7 @@ var _ = Describe("Minutes later", Ordered, func() {
 		restarted(ctx, 2, stuck)
 	}, NodeTimeout(patience*2))
 
-	It("the Pods of a lost Node have come back elsewhere, with the content of then", func(ctx SpecContext) {
+	It("the Pods of a lost Node have come back elsewhere, with the content of then", longStory, func(ctx SpecContext) {
 		Eventually(func(g Gomega) {
 			g.Expect(complete(ctx, bereft)).To(BeTrue())
 			g.Expect(podsOf(ctx, bereft)).To(HaveEach(HaveField("Spec.NodeName", Not(Equal(gone.Name)))))
@@ -222,10 +219,7 @@ func stuckRestart(ctx SpecContext) *appsv1.Deployment {
 	rolledOut(ctx, w)
 	create(ctx, everything(namespace))
 	reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
-	create(ctx, &corev1.ResourceQuota{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "full"},
-		Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("1")}},
-	})
+	create(ctx, podQuota(namespace, "1"))
 	nextSecond()
 	rewrite(ctx, source, "2")
 	reached(ctx, v1alpha1.PhaseExecuting, w)

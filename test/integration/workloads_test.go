@@ -89,10 +89,6 @@ func projectedSecret(name string) corev1.VolumeProjection {
 	return corev1.VolumeProjection{Secret: &corev1.SecretProjection{LocalObjectReference: named(name)}}
 }
 
-func projectedConfigMap(name string) corev1.VolumeProjection {
-	return corev1.VolumeProjection{ConfigMap: &corev1.ConfigMapProjection{LocalObjectReference: named(name)}}
-}
-
 func optionalSecret(name string) use {
 	yes := true
 	return func(t *corev1.PodTemplateSpec) {
@@ -109,12 +105,6 @@ func initContainer(name string, restart corev1.ContainerRestartPolicy) use {
 			container.RestartPolicy = &restart
 		}
 		t.Spec.InitContainers = append(t.Spec.InitContainers, container)
-	}
-}
-
-func pullSecret(name string) use {
-	return func(t *corev1.PodTemplateSpec) {
-		t.Spec.ImagePullSecrets = append(t.Spec.ImagePullSecrets, named(name))
 	}
 }
 
