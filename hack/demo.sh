@@ -75,14 +75,14 @@ outcomes() {
 # value_of prints what follows "Kind/name=" in a list like that of outcomes.
 value_of() { sed -n "s|^$1=||p" <<<"$2"; }
 
-# settled tells whether no request waits or works.
+# settled reports whether no request waits or works.
 settled() {
   local now
   now=$(outcomes) || return 1
   [ -z "$now" ] || ! grep -vqE '=(Succeeded|NoLongerRequired|Failed) ' <<<"$now"
 }
 
-# recorded tells whether KICK has taken note of the Secret as it is now.
+# recorded reports whether KICK has taken note of the Secret as it is now.
 recorded() {
   kubectl get kickledgers --namespace kick-system --output jsonpath='{range .items[*].records[*]}{@}{"\n"}{end}' |
     grep -qF "{\"kind\":\"Secret\",\"name\":\"$secret\","
@@ -100,7 +100,7 @@ show() {
   fi
 }
 
-# all_restarted tells whether every consumer's request has succeeded since the change, and shows how they
+# all_restarted reports whether every consumer's request has succeeded since the change, and shows how they
 # come along.
 all_restarted() {
   local workload now outcome

@@ -23,7 +23,7 @@ type Call struct {
 // String is the call without the namespace.
 func (c Call) String() string { return c.Verb + " " + c.Resource }
 
-// Is tells whether a call is of the kind of another, in which an empty field stands for anything.
+// Is reports whether a call is of the kind of another, in which an empty field stands for anything.
 func (c Call) Is(kind Call) bool {
 	return (kind.Verb == "" || kind.Verb == c.Verb) && (kind.Resource == "" || kind.Resource == c.Resource) &&
 		(kind.Concerns == "" || kind.Concerns == c.Concerns)

@@ -121,7 +121,7 @@ func (c consumer) read(ctx context.Context) (*workload.Workload, error) {
 	return wrapped, nil
 }
 
-// complete tells why the workload is not rolled out, if so.
+// complete reports why the workload is not rolled out, if so.
 func (c consumer) complete(ctx context.Context) error {
 	found, err := c.read(ctx)
 	if err != nil {
@@ -162,7 +162,7 @@ func (c consumer) generation(ctx context.Context) (int64, error) {
 	return found.Generation(), nil
 }
 
-// delivered tells why the ledger has not delivered the present version of the source, if so.
+// delivered reports why the ledger has not delivered the present version of the source, if so.
 func (c consumer) delivered(ctx context.Context) error {
 	source := c.sourceObject("")
 	if err := k8s.Get(ctx, client.ObjectKeyFromObject(source), source); err != nil {
@@ -182,7 +182,7 @@ func (c consumer) delivered(ctx context.Context) error {
 	return nil
 }
 
-// settled tells why KICK is not at rest after a change of the source, if so: the ledger has delivered the change, and the
+// settled reports why KICK is not at rest after a change of the source, if so: the ledger has delivered the change, and the
 // request has ended.
 func (c consumer) settled(ctx context.Context, phases ...v1alpha1.Phase) error {
 	if err := c.delivered(ctx); err != nil {
@@ -191,7 +191,7 @@ func (c consumer) settled(ctx context.Context, phases ...v1alpha1.Phase) error {
 	return c.ended(ctx, phases...)
 }
 
-// ended tells why the request has not ended, if so: it is in one of the given phases and covers the change that the
+// ended reports why the request has not ended, if so: it is in one of the given phases and covers the change that the
 // ledger holds, the rollout is complete, and after a restart the Pods have the stamp of the request.
 func (c consumer) ended(ctx context.Context, phases ...v1alpha1.Phase) error {
 	found, err := c.request(ctx)
@@ -241,7 +241,7 @@ func (c consumer) pods(ctx context.Context) ([]corev1.Pod, error) {
 	return live, nil
 }
 
-// running tells why not all Pods carry a stamp, if so.
+// running reports why not all Pods carry a stamp, if so.
 func (c consumer) running(ctx context.Context, stamp string) error {
 	pods, err := c.pods(ctx)
 	if err != nil {

@@ -97,7 +97,7 @@ func TestCrashMatrixOfAPolicyEdit(t *testing.T) {
 	})
 }
 
-// waiting tells why the change of a source does not wait at the gate for one of the given reasons, with all about it
+// waiting reports why the change of a source does not wait at the gate for one of the given reasons, with all about it
 // written, if so.
 func waiting(ctx context.Context, c consumer, reasons ...string) error {
 	found, err := c.request(ctx)
@@ -127,7 +127,7 @@ func TestCrashMatrixOfARequestThatIsDeletedAfterItsTime(t *testing.T) {
 	})
 }
 
-// deleted tells why the request of a workload is not gone for good after its restart, if so.
+// deleted reports why the request of a workload is not gone for good after its restart, if so.
 func deleted(ctx context.Context, namespace string) error {
 	_, err := requestOf(ctx, namespace, "web")
 	if err == nil {
@@ -177,7 +177,7 @@ func refusing(namespace, name string) []client.Object {
 	return []client.Object{policy, binding}
 }
 
-// refused tells whether the request of a workload cannot be created yet.
+// refused reports whether the request of a workload cannot be created yet.
 func refused(ctx context.Context, namespace, name string) error {
 	try := &v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: request.Name(v1alpha1.Deployment, name)},

@@ -24,7 +24,7 @@ const (
 // Faults are those that fit every call.
 var Faults = []Fault{KillBefore, KillAfter, Fail500, Fail409, Fail403, Fail429, ResetBefore, ResetAfter, Delay}
 
-// kills tells whether the fault ends the manager.
+// kills reports whether the fault ends the manager.
 func (f Fault) kills() bool { return f == KillBefore || f == KillAfter }
 
 // refusals are the answers that the API server gives instead of acting.

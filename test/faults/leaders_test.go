@@ -73,7 +73,7 @@ const (
 	leadLost  = "the lead is lost, beginning anew"
 )
 
-// leads tells whether a replica has taken the lead and not lost it since, in its present life.
+// leads reports whether a replica has taken the lead and not lost it since, in its present life.
 func (q *quorum) leads(m *Manager) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -206,7 +206,7 @@ func alone(t *testing.T, arguments ...string) *Manager {
 	return newReplica(t, "manager", append([]string{"--leader-elect=false"}, arguments...)...)
 }
 
-// full tells whether every case is to be run, and not a sample.
+// full reports whether every case is to be run, and not a sample.
 func full() bool { return os.Getenv("KICK_TEST_FULL") != "" }
 
 func must(t *testing.T, err error) {

@@ -24,7 +24,7 @@ type scenario struct {
 	fresh bool
 	// prepare brings a new namespace, or one after a run, to where trigger starts the run. Rounds are counted from 1.
 	prepare, trigger func(ctx context.Context, namespace string, round int) error
-	// settled tells why the run has not ended as it should, if so.
+	// settled reports why the run has not ended as it should, if so.
 	settled func(ctx context.Context, namespace string) error
 	// alike: many calls of a run are alike, and of each kind two are taken, the first and one in the middle.
 	alike bool
@@ -255,7 +255,7 @@ func (m *matrix) conclude(l *lane) {
 	}
 }
 
-// unchanged tells which workload was restarted after the last repetition had ended.
+// unchanged reports which workload was restarted after the last repetition had ended.
 func (l *lane) unchanged(now map[string]int64) error {
 	for name, version := range l.versions {
 		if now[name] != version {

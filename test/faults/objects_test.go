@@ -92,7 +92,7 @@ func rewrite(ctx context.Context, namespace, name, value string) error {
 	})
 }
 
-// rolledOut reads a Deployment and tells why its rollout is not complete, if so.
+// rolledOut reads a Deployment and reports why its rollout is not complete, if so.
 func rolledOut(ctx context.Context, d *appsv1.Deployment) error {
 	if err := k8s.Get(ctx, client.ObjectKeyFromObject(d), d); err != nil {
 		return err
@@ -124,12 +124,12 @@ func generationOf(ctx context.Context, namespace, name string) (int64, error) {
 	return reading(namespace, name, "").generation(ctx)
 }
 
-// settled tells why KICK is not at rest after a change of a Deployment's Secret, if so.
+// settled reports why KICK is not at rest after a change of a Deployment's Secret, if so.
 func settled(ctx context.Context, namespace, name, source string, phase v1alpha1.Phase) error {
 	return reading(namespace, name, source).settled(ctx, phase)
 }
 
-// ended tells why the request of a Deployment has not ended, if so.
+// ended reports why the request of a Deployment has not ended, if so.
 func ended(ctx context.Context, namespace, name, source string, phase v1alpha1.Phase) error {
 	return reading(namespace, name, source).ended(ctx, phase)
 }
@@ -197,7 +197,7 @@ func (f *fleet) changeThrough(t *testing.T, server client.Client, names ...strin
 	}
 }
 
-// acted tells which change has not been acted on, if there is one.
+// acted reports which change has not been acted on, if there is one.
 func (f *fleet) acted(ctx context.Context) error {
 	for _, name := range f.names {
 		if f.stamps[name] == 0 {

@@ -59,7 +59,7 @@ type Plan struct {
 	fired atomic.Bool
 }
 
-// Fired tells whether the request came and the fault has happened.
+// Fired reports whether the request came and the fault has happened.
 func (p *Plan) Fired() bool { return p.fired.Load() }
 
 // NewProxy starts a proxy in front of the API server that config leads to. The credentials are those of its client.

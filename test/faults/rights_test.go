@@ -19,7 +19,7 @@ import (
 	"github.com/kick-dev/kick/test/internal/poll"
 )
 
-// acted tells which change in some fleets has not been acted on, if there is one.
+// acted reports which change in some fleets has not been acted on, if there is one.
 func acted(ctx context.Context, fleets []*fleet) error {
 	for _, f := range fleets {
 		if err := f.acted(ctx); err != nil {

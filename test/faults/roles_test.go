@@ -64,7 +64,7 @@ func rightsIn(t *testing.T, user string, role client.Object) []right {
 	return all
 }
 
-// sampled tells whether the i-th right belongs to what the ordinary run takes away.
+// sampled reports whether the i-th right belongs to what the ordinary run takes away.
 func sampled(i, stride int) bool { return full() || i%stride == 0 }
 
 // without are the rules but for the right.
@@ -121,7 +121,7 @@ func (r right) take(t *testing.T) (giveBack func()) {
 	return giveBack
 }
 
-// is tells why the API server does not yet allow, or refuse, what the right is about.
+// is reports why the API server does not yet allow, or refuse, what the right is about.
 func (r right) is(ctx context.Context, allowed bool) error {
 	resource, subresource, _ := strings.Cut(r.resource, "/")
 	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
@@ -142,14 +142,14 @@ func (r right) is(ctx context.Context, allowed bool) error {
 	return nil
 }
 
-// namedIn tells whether a text says that just this right is missing.
+// namedIn reports whether a text says that just this right is missing.
 func (r right) namedIn(text string) bool {
 	said := regexp.MustCompile(fmt.Sprintf(`cannot %s resource \\*"%s\\*" in API group \\*"%s\\*"`,
 		regexp.QuoteMeta(r.verb), regexp.QuoteMeta(r.resource), regexp.QuoteMeta(r.group)))
 	return said.MatchString(text)
 }
 
-// named tells whether the log, or a condition of a request, names the missing right.
+// named reports whether the log, or a condition of a request, names the missing right.
 func (r right) named(ctx context.Context, log string, fleets []*fleet) bool {
 	if r.namedIn(log) {
 		return true

@@ -227,7 +227,7 @@ func settle(t *testing.T, w *witness, actors []*actor) (stamps, proved int) {
 	return stamps, proved
 }
 
-// atRest tells why KICK still has something to do for a workload, if so.
+// atRest reports why KICK still has something to do for a workload, if so.
 func atRest(ctx context.Context, c consumer) error {
 	found, err := c.request(ctx)
 	if err != nil {

@@ -109,7 +109,7 @@ func (w *witness) stamped(c consumer) int {
 	return len(w.stamps[c.String()])
 }
 
-// broken tells why the witness may have missed something, if so.
+// broken reports why the witness may have missed something, if so.
 func (w *witness) broken() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -122,7 +122,7 @@ type edit struct {
 	second  time.Time
 }
 
-// carries tells why it is not proved that the containers of a Pod started after an edit, if so. Proof is that the Pod was
+// carries reports why it is not proved that the containers of a Pod started after an edit, if so. Proof is that the Pod was
 // created after it, in the order of the API server's versions, or that its containers started in a later second.
 func (w *witness) carries(pod *corev1.Pod, last edit) error {
 	w.mu.Lock()

@@ -19,7 +19,7 @@ import (
 )
 
 var _ = Describe("The API", func() {
-	DescribeTable("refuses a malformed selector and names its field (C096)",
+	DescribeTable("refuses a malformed selector and names its field",
 		func(ctx SpecContext, selector metav1.LabelSelector, path string) {
 			policy := everything(newNamespace(ctx))
 			policy.Spec.Discovery.WorkloadSelector = selector
@@ -31,7 +31,7 @@ var _ = Describe("The API", func() {
 		Entry("a value with spaces", metav1.LabelSelector{MatchLabels: map[string]string{"app": "my web"}}, "spec.discovery.workloadSelector.matchLabels"),
 	)
 
-	It("refuses a policy that selects no workloads explicitly (C096)", func(ctx SpecContext) {
+	It("refuses a policy that selects no workloads explicitly", func(ctx SpecContext) {
 		output, err := bed.Kubectl(ctx, "apply", "--dry-run=server", "-f", rawManifest(
 			"apiVersion: kick.dev/v1alpha1\nkind: KickPolicy\nmetadata: {name: p, namespace: default}\nspec: {discovery: {}}\n"))
 		Expect(err).To(HaveOccurred())

@@ -28,7 +28,7 @@ var closings = map[string]func(*v1alpha1.KickPolicySpec){
 }
 
 var _ = Describe("A gate that was shut for hours", func() {
-	DescribeTable("opens to a judgement of what runs then, whatever has happened meanwhile (M3, M5)",
+	DescribeTable("opens to a judgement of what runs then, whatever has happened meanwhile",
 		func(ctx SpecContext, reason string) {
 			namespace := newNamespace(ctx)
 			source, other := secret(namespace, "db", "1"), configMap(namespace, "other", "1")

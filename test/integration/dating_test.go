@@ -96,7 +96,7 @@ func ends(ctx SpecContext, rows []dated, restarts map[string]int) {
 var always = map[string]int{"dated": 1, "twice-in-a-second": 1, "key-removed": 1, "stripped": 1}
 
 var _ = Describe("A change, however the API server dates it", func() {
-	It("is restarted for when it came just after a rollout, and not when one came just after it (M2)", func(ctx SpecContext) {
+	It("is restarted for when it came just after a rollout, and not when one came just after it", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		before, objects := datedRows(namespace, "after-rollout")
 		after, more := datedRows(namespace, "before-rollout")
@@ -120,7 +120,7 @@ var _ = Describe("A change, however the API server dates it", func() {
 		ends(ctx, after, nil)
 	}, NodeTimeout(patience*3))
 
-	It("is not lost if it happened while KICK was down, before a rollout or after (M2)", longStory, func(ctx SpecContext) {
+	It("is not lost if it happened while KICK was down, before a rollout or after", longStory, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		before, objects := datedRows(namespace, "after-rollout")
 		after, more := datedRows(namespace, "before-rollout")

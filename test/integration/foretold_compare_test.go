@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
-// passing tells whether what was foretold goes away by itself within moments, so that what comes after it is to be compared.
+// passing reports whether what was foretold goes away by itself within moments, so that what comes after it is to be compared.
 func passing(decision explain.Decision) bool {
 	return decision.Action == explain.ActionWait &&
 		(decision.Phase == "" || decision.Phase == string(v1alpha1.PhasePending) || decision.Reason == v1alpha1.ReasonStamping)
@@ -48,7 +48,7 @@ func (s *situation) cameTrue(ctx context.Context) string {
 	return ""
 }
 
-// restartEnds tells whether a restart of the workload gets as far as it can.
+// restartEnds reports whether a restart of the workload gets as far as it can.
 func (s *situation) restartEnds(phase v1alpha1.Phase, reason string) bool {
 	switch {
 	case s.onDelete:

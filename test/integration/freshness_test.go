@@ -25,7 +25,7 @@ var held = podLabel(testbed.LabelHold, "true")
 var orders = map[string][3]int{"scw": {0, 1, 2}, "csw": {1, 0, 2}, "swc": {0, 2, 1}, "cws": {1, 2, 0}, "wsc": {2, 0, 1}, "wcs": {2, 1, 0}}
 
 var _ = Describe("A first deployment", func() {
-	It("is left alone, in whatever order its objects come (C025)", func(ctx SpecContext) {
+	It("is left alone, in whatever order its objects come", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		create(ctx, everything(namespace))
 		var workloads []client.Object
@@ -68,7 +68,7 @@ func ended(ctx SpecContext, phase v1alpha1.Phase, workloads ...client.Object) {
 }
 
 var _ = Describe("A template that carries a stamp already", func() {
-	It("gets another one, within the very second that it names and long before (C029)", func(ctx SpecContext) {
+	It("gets another one, within the very second that it names and long before", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		stamped := func(name, stamp string) *appsv1.Deployment {

@@ -15,7 +15,7 @@ import (
 var _ = Describe("A sync of Argo CD", func() {
 	BeforeEach(func(ctx SpecContext) { installGitOps(ctx, append(argoKinds, fluxKinds...)...) }, NodeTimeout(patience))
 
-	It("that rolls the workload itself leaves nothing to restart (C086)", func(ctx SpecContext) {
+	It("that rolls the workload itself leaves nothing to restart", func(ctx SpecContext) {
 		s := newShop(ctx)
 		app := application(s.plane, "shop", s.web)
 		create(ctx, app)
@@ -45,7 +45,7 @@ var _ = Describe("A sync of Argo CD", func() {
 		Expect(web.Spec.Template.Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation))
 	}, NodeTimeout(patience*2))
 
-	It("that takes the stamp away each time ends in a failure that names the cure, and in no loop (C077)", longStory, func(ctx SpecContext) {
+	It("that takes the stamp away each time ends in a failure that names the cure, and in no loop", longStory, func(ctx SpecContext) {
 		s := newShop(ctx)
 		web := s.web.(*appsv1.Deployment)
 		// Nothing is rolled out while there is no room for another Pod, so that each removal comes in time.
@@ -73,7 +73,7 @@ var _ = Describe("A sync of Argo CD", func() {
 		Expect(stamps).To(HaveLen(4), "the restart, and three more tries")
 	}, NodeTimeout(patience*5))
 
-	It("that does not come keeps a restart waiting, quietly, until it does (C078)", func(ctx SpecContext) {
+	It("that does not come keeps a restart waiting, quietly, until it does", func(ctx SpecContext) {
 		s := newShop(ctx)
 		app := application(s.plane, "shop", s.web)
 		create(ctx, app)

@@ -86,7 +86,7 @@ var _ = Describe("A workload of Flux", func() {
 		}),
 	)
 
-	It("waits while its HelmRelease is Unknown, and is restarted once when it is ready again (C081)", func(ctx SpecContext) {
+	It("waits while its HelmRelease is Unknown, and is restarted once when it is ready again", func(ctx SpecContext) {
 		s := newShop(ctx)
 		flux := fluxOwner(ctx, helmReleases, s.plane, s.web)
 		s.adopt(ctx, v1alpha1.ProviderFlux)

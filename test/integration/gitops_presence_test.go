@@ -33,7 +33,7 @@ func policyStalls(ctx context.Context, namespace string, stalls bool) {
 }
 
 var _ = Describe("KICK without the kinds of a GitOps tool", func() {
-	It("is healthy, says what is missing, and goes on when they appear and when they go (C083)", longStory, func(ctx SpecContext) {
+	It("is healthy, says what is missing, and goes on when they appear and when they go", longStory, func(ctx SpecContext) {
 		removeGitOps(ctx, append(argoKinds, fluxKinds...)...)
 		scaleKick(ctx, 0)
 		scaleKick(ctx, 1)

@@ -51,7 +51,7 @@ func scaled(ctx context.Context, w client.Object, times int) string {
 }
 
 var _ = Describe("The guard", func() {
-	It("is not asked about anything but restarts (C090, C099)", func(ctx SpecContext) {
+	It("is not asked about anything but restarts", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, everything(namespace), w)
@@ -69,7 +69,7 @@ var _ = Describe("The guard", func() {
 		Expect(guardAnswers(ctx)).To(Equal(answered + 1))
 	}, NodeTimeout(patience*3))
 
-	It("is not in the way of scaling while it answers nobody (C099)", longStory, func(ctx SpecContext) {
+	It("is not in the way of scaling while it answers nobody", longStory, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, everything(namespace), w)

@@ -43,7 +43,7 @@ var kinds = []TableEntry{
 }
 
 var _ = Describe("The guard", func() {
-	DescribeTable("refuses every foreign restart of a managed workload and none of another (C092)", onEveryVersion,
+	DescribeTable("refuses every foreign restart of a managed workload and none of another", onEveryVersion,
 		func(ctx SpecContext, build func(namespace, name string) client.Object) {
 			namespace := newNamespace(ctx)
 			managed, free := build(namespace, "managed"), build(namespace, "free")
@@ -66,7 +66,7 @@ var _ = Describe("The guard", func() {
 			Expect(templateOf(free).Annotations).To(HaveKeyWithValue(v1alpha1.RestartedAtAnnotation, Not(Equal("dry"))))
 		}, kinds)
 
-	DescribeTable("lets a managed workload go back to where it was (C088)",
+	DescribeTable("lets a managed workload go back to where it was",
 		func(ctx SpecContext, build func(namespace, name string) client.Object) {
 			namespace := newNamespace(ctx)
 			w, source := build(namespace, "web"), secret(namespace, "db", "1")
@@ -155,7 +155,7 @@ var _ = Describe("The guard", func() {
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(patience))
 
-	It("locks nobody out while KICK is down (C093)", func(ctx SpecContext) {
+	It("locks nobody out while KICK is down", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		managed, free := deployment(namespace, "managed"), deployment(newNamespace(ctx), "free")
 		policy := labelled(namespace, "managed")

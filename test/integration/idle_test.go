@@ -49,7 +49,7 @@ func kickWrote(namespace string, since testbed.AuditMark) []string {
 	return writes
 }
 
-// concerns tells whether a request was about an object of a namespace or about its ledger.
+// concerns reports whether a request was about an object of a namespace or about its ledger.
 func concerns(e testbed.AuditEvent, namespace string) bool {
 	return e.Namespace == namespace || e.Resource == "kickledgers" && strings.HasPrefix(e.Name, namespace)
 }

@@ -93,7 +93,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		Eventually(func() (string, error) { return checks(ctx, home) }).WithContext(ctx).Should(ContainSubstring("[+]trust ok"))
 	}, NodeTimeout(patience*4))
 
-	It("leaves nothing behind that blocks anything (C106)", func(ctx SpecContext) {
+	It("leaves nothing behind that blocks anything", func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
 		install(ctx, home, chart, "")
 		source := secret(namespace, "db", "1")
@@ -167,7 +167,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		restarted(ctx, 1, workloads[second])
 	}, NodeTimeout(patience*6))
 
-	It("without cert-manager is refused in one sentence (C103)", func(ctx SpecContext) {
+	It("without cert-manager is refused in one sentence", func(ctx SpecContext) {
 		removeCertManager(ctx)
 		home := newNamespace(ctx)
 		output, err := bed.Helm(ctx, "install", release, chart, "--namespace", home)
@@ -175,7 +175,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		Expect(bed.Helm(ctx, "list", "--namespace", home, "--short")).To(BeEmpty())
 	}, NodeTimeout(patience*2))
 
-	It("works with a certificate from elsewhere (C103)", func(ctx SpecContext) {
+	It("works with a certificate from elsewhere", func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
 		install(ctx, home, chart, ownCertificate(ctx, home))
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
@@ -186,7 +186,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		Expect(k8s.Create(ctx, withoutSense(namespace))).To(MatchError(ContainSubstring("spec.schedule.windows[0].cron")))
 	}, NodeTimeout(patience*4))
 
-	It("serves the last good certificate while what it finds is no pair (C104)", longStory, func(ctx SpecContext) {
+	It("serves the last good certificate while what it finds is no pair", longStory, func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
 		ca := newAuthority()
 		serving := ca.issue(home, lasting(time.Hour, 5*time.Minute))
@@ -219,7 +219,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		Expect(bed.Pods(home, kickSelector)).To(HaveEach(HaveField("PID", BeElementOf(running[0].PID, running[1].PID))))
 	}, NodeTimeout(lasting(patience*4, 15*time.Minute)))
 
-	It("works without the webhook (C103)", func(ctx SpecContext) {
+	It("works without the webhook", func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
 		install(ctx, home, chart, "webhook: {enabled: false}")
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
@@ -255,7 +255,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		restarted(ctx, 2, w)
 	}, NodeTimeout(patience*4))
 
-	It("for some namespaces asks for nothing beyond them (C108)", func(ctx SpecContext) {
+	It("for some namespaces asks for nothing beyond them", func(ctx SpecContext) {
 		home, a, b, c := newNamespace(ctx), newNamespace(ctx), newNamespace(ctx), newNamespace(ctx)
 		began := bed.Audit().Mark()
 		install(ctx, home, chart, ownCertificate(ctx, home)+"\nwatchNamespaces: ["+a+", "+b+"]\n")

@@ -186,7 +186,7 @@ var _ = Describe("A restart", func() {
 })
 
 var _ = Describe("The manager", func() {
-	It("does nothing at all when it is restarted or killed and nothing has changed (C118)", longStory, func(ctx SpecContext) {
+	It("does nothing at all when it is restarted or killed and nothing has changed", longStory, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		var objects, workloads []client.Object
 		for i := range lasting(20, 100) {
@@ -218,7 +218,7 @@ var _ = Describe("The manager", func() {
 		restarted(ctx, 0, workloads...)
 	}, NodeTimeout(15*time.Minute))
 
-	It("finds what changed while it was down, and acts on it once (C119)", func(ctx SpecContext) {
+	It("finds what changed while it was down, and acts on it once", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		changed, replaced, rolled := secret(namespace, "changed", "1"), secret(namespace, "replaced", "1"), secret(namespace, "rolled", "1")
 		ofChanged := deployment(namespace, "of-changed", envFromSecret("changed"))

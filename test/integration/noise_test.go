@@ -17,7 +17,7 @@ import (
 )
 
 var _ = Describe("ConfigMaps that nobody consumes and that change every second", func() {
-	It("cost nothing, and hold up nothing (C114)", longStory, func(ctx SpecContext) {
+	It("cost nothing, and hold up nothing", longStory, func(ctx SpecContext) {
 		const noise = 20
 		namespace := newNamespace(ctx)
 		consumed := []client.Object{configMap(namespace, "first", "0"), configMap(namespace, "second", "0")}

@@ -94,7 +94,7 @@ func logged(texts ...string) []string {
 }
 
 var _ = Describe("Which source restarted which workload", func() {
-	It("can be told from the request, an event, the metrics and the log (C127)", func(ctx SpecContext) {
+	It("can be told from the request, an event, the metrics and the log", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		const before, after = "value-of-before", "value-of-after"
 		var uses []use
@@ -132,7 +132,7 @@ var _ = Describe("Which source restarted which workload", func() {
 })
 
 var _ = Describe("Why nothing happens", func() {
-	It("can be told from status alone (C131)", func(ctx SpecContext) {
+	It("can be told from status alone", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		only := func(name string, edit func(*v1alpha1.KickPolicySpec)) *v1alpha1.KickPolicy {
 			p := policyWith(namespace, func(s *v1alpha1.KickPolicySpec) {

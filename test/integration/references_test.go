@@ -55,7 +55,7 @@ var _ = Describe("A change of content", func() {
 		}
 	}, NodeTimeout(patience*4))
 
-	It("of binaryData counts (C004)", func(ctx SpecContext) {
+	It("of binaryData counts", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := configMap(namespace, "cfg", "text")
 		source.BinaryData = map[string][]byte{"blob": {0, 1, 2, 0xff}}
@@ -66,7 +66,7 @@ var _ = Describe("A change of content", func() {
 		restarted(ctx, 1, w)
 	}, NodeTimeout(patience*2))
 
-	It("of a Secret is not taken for one of the ConfigMap of that name, nor for one in another namespace (C021)", func(ctx SpecContext) {
+	It("of a Secret is not taken for one of the ConfigMap of that name, nor for one in another namespace", func(ctx SpecContext) {
 		a, b := newNamespace(ctx), newNamespace(ctx)
 		secretA, secretB := secret(a, "db", "1"), secret(b, "db", "1")
 		configB := configMap(b, "db", "1")
@@ -85,7 +85,7 @@ var _ = Describe("A change of content", func() {
 		restarted(ctx, 1, inB, ofConfig)
 	}, NodeTimeout(patience*3))
 
-	It("restarts the right one of three workloads of one name, also if the name is as long as names get (C053)", func(ctx SpecContext) {
+	It("restarts the right one of three workloads of one name, also if the name is as long as names get", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		sources := []*corev1.Secret{secret(namespace, "d", "1"), secret(namespace, "s", "1"), secret(namespace, "l", "1")}
 		d, s, l := deployment(namespace, "web", envFromSecret("d")), statefulSet(namespace, "web", envFromSecret("s")),
@@ -118,7 +118,7 @@ func longName(length int) string {
 }
 
 var _ = Describe("What is no change of content", func() {
-	It("leaves everything alone: metadata, equal values, owner references (C001)", func(ctx SpecContext) {
+	It("leaves everything alone: metadata, equal values, owner references", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := secret(namespace, "db", "same"), deployment(namespace, "web", envFromSecret("db"))
 		adopted(ctx, namespace, source, w)
@@ -144,7 +144,7 @@ var _ = Describe("What is no change of content", func() {
 		}
 	}, NodeTimeout(patience*2))
 
-	It("includes the deletion of a source, but not its return with other content (C002)", func(ctx SpecContext) {
+	It("includes the deletion of a source, but not its return with other content", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 
 		Expect(k8s.Delete(ctx, source)).To(Succeed())

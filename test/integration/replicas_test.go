@@ -79,7 +79,7 @@ var _ = Describe("Several replicas", func() {
 		Entry("with three replicas", longStory, int32(3), NodeTimeout(patience*8)),
 	)
 
-	It("without a leader are refused by chart and manager (C122)", func(ctx SpecContext) {
+	It("without a leader are refused by chart and manager", func(ctx SpecContext) {
 		output, err := upgradeKick(ctx, "leaderElection.enabled=false")
 		Expect(err).To(MatchError(ContainSubstring("replicas: 2 needs leaderElection.enabled: true")), output)
 		manager, err := filepath.Abs("../../bin/manager")

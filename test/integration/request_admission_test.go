@@ -89,7 +89,7 @@ var _ = Describe("A request for a restart by hand", func() {
 		Expect(bob.Patch(ctx, claimed, client.MergeFrom(asked))).To(MatchError(ContainSubstring("spec.manual.requestedBy")))
 	}, NodeTimeout(patience))
 
-	It("overrides for those who have the right, and for nobody else (C076)", func(ctx SpecContext) {
+	It("overrides for those who have the right, and for nobody else", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, w)
@@ -108,7 +108,7 @@ var _ = Describe("A request for a restart by hand", func() {
 		Expect(alice.Patch(ctx, again, client.MergeFrom(asked))).To(Succeed())
 	}, NodeTimeout(patience))
 
-	It("is made by the very command that a denial gives, the first time and again (C092)", func(ctx SpecContext) {
+	It("is made by the very command that a denial gives, the first time and again", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := statefulSet(namespace, "db")
 		create(ctx, everything(namespace), w)

@@ -69,7 +69,7 @@ func (s *scaler) end() int {
 }
 
 var _ = Describe("Scalers that write all the time", func() {
-	It("never see one of their writes undone by a restart (C040)", longStory, func(ctx SpecContext) {
+	It("never see one of their writes undone by a restart", longStory, func(ctx SpecContext) {
 		const workloads, rounds = 5, 4
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "0")

@@ -28,7 +28,7 @@ func closedNow() v1alpha1.Schedule {
 // at is a cron expression for one minute of the day.
 func at(minute time.Time) string { return fmt.Sprintf("%d %d * * *", minute.Minute(), minute.Hour()) }
 
-// opens waits until the policy says that its next opening lasts for an hour from an instant on, and that others follow (C069).
+// opens waits until the policy says that its next opening lasts for an hour from an instant on, and that others follow.
 func opens(ctx SpecContext, namespace string, from time.Time) {
 	GinkgoHelper()
 	Eventually(func(g Gomega) {
@@ -42,7 +42,7 @@ func opens(ctx SpecContext, namespace string, from time.Time) {
 }
 
 var _ = Describe("A schedule", startsFirst, func() {
-	It("holds a change until its window opens, with nothing else to wake KICK (C070)", func(ctx SpecContext) {
+	It("holds a change until its window opens, with nothing else to wake KICK", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		opening := time.Now().UTC().Add(90 * time.Second).Truncate(time.Minute)
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
@@ -76,7 +76,7 @@ var _ = Describe("A schedule", startsFirst, func() {
 		opens(ctx, namespace, opening.Add(24*time.Hour))
 	}, NodeTimeout(patience*4))
 
-	It("may be edited while requests wait (C074)", func(ctx SpecContext) {
+	It("may be edited while requests wait", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		sources := []*corev1.Secret{secret(namespace, "a", "1"), secret(namespace, "b", "1"), secret(namespace, "c", "1")}
 		workloads := []client.Object{
@@ -117,7 +117,7 @@ var _ = Describe("A schedule", startsFirst, func() {
 		restarted(ctx, 1, workloads...)
 	}, NodeTimeout(patience*3))
 
-	DescribeTable("that cannot be read is refused with the place and the reason (C060, C063)",
+	DescribeTable("that cannot be read is refused with the place and the reason",
 		func(ctx SpecContext, window v1alpha1.Window, path, reason string) {
 			policy := everything(newNamespace(ctx))
 			policy.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "1h"}, window)
@@ -144,7 +144,7 @@ func patiently(namespace string) *v1alpha1.KickPolicy {
 }
 
 var _ = Describe("The quiet period", func() {
-	It("makes one restart of changes that come together (C046)", func(ctx SpecContext) {
+	It("makes one restart of changes that come together", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		cfg, db, tls := configMap(namespace, "cfg", "1"), secret(namespace, "db", "1"), secret(namespace, "tls", "1")
 		w := deployment(namespace, "web", envFromConfigMap("cfg"), envFromSecret("db"), secretVolume("tls"))
@@ -164,7 +164,7 @@ var _ = Describe("The quiet period", func() {
 		Expect(causesOf(found)).To(Equal("Secret/tls Secret/db ConfigMap/cfg"))
 	}, NodeTimeout(patience*2))
 
-	It("leaves a rollout to whoever changes source and template together (C026)", func(ctx SpecContext) {
+	It("leaves a rollout to whoever changes source and template together", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := configMap(namespace, "cfg", "1"), deployment(namespace, "web", envFromConfigMap("cfg"))
 		create(ctx, source, w)
@@ -184,7 +184,7 @@ var _ = Describe("The quiet period", func() {
 })
 
 var _ = Describe("A source that is to be ignored", func() {
-	It("never triggers, whatever a policy says (C019)", func(ctx SpecContext) {
+	It("never triggers, whatever a policy says", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		ignored, counted := configMap(namespace, "platform", "1"), secret(namespace, "db", "1")
 		ignored.Labels[policy.IgnoreLabel] = "true"

@@ -77,7 +77,7 @@ func rolledOut(ctx context.Context, workloads ...client.Object) {
 	}
 }
 
-// complete tells whether the rollout of a workload is complete now.
+// complete reports whether the rollout of a workload is complete now.
 func complete(ctx context.Context, w client.Object) bool {
 	GinkgoHelper()
 	refresh(ctx, w)
@@ -204,7 +204,7 @@ func barrier(ctx context.Context, namespaces ...string) {
 	reached(ctx, v1alpha1.PhaseSucceeded, canaries...)
 }
 
-// selected tells whether some policy selects a workload.
+// selected reports whether some policy selects a workload.
 func selected(ctx context.Context, w client.Object) bool {
 	GinkgoHelper()
 	var policies v1alpha1.KickPolicyList

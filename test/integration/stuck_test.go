@@ -46,7 +46,7 @@ func stampedAgain(ctx SpecContext, w client.Object, old string) string {
 }
 
 var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
-	It("gathers the changes that come during it for one restart after it (C035)", func(ctx SpecContext) {
+	It("gathers the changes that come during it for one restart after it", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		sources := []client.Object{
 			secret(namespace, "a", "1"), secret(namespace, "b", "1"), secret(namespace, "c", "1"),
@@ -88,7 +88,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		restarted(ctx, 2, w)
 	}, NodeTimeout(patience*3))
 
-	It("lets the mended content through to a StatefulSet, and says what else that needs (C033)", func(ctx SpecContext) {
+	It("lets the mended content through to a StatefulSet, and says what else that needs", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "good")
 		w := statefulSet(namespace, "web", envFromSecret("db"), unready)
@@ -122,7 +122,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		restarted(ctx, 2, w)
 	}, NodeTimeout(patience*3))
 
-	It("of a DaemonSet with a dead Node is complete without it, and does not hold back the next change (C043)", func(ctx SpecContext) {
+	It("of a DaemonSet with a dead Node is complete without it, and does not hold back the next change", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		added := nodes(ctx, namespace, 5)
 		source := secret(namespace, "db", "1")

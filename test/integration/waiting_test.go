@@ -56,7 +56,7 @@ var _ = Describe("Minutes later", Ordered, func() {
 		Expect(kickWrote(namespace, mark)).To(BeEmpty())
 	}, NodeTimeout(15*time.Minute))
 
-	It("a paused Deployment is still paused, and restarts once when it is resumed (C036)", func(ctx SpecContext) {
+	It("a paused Deployment is still paused, and restarts once when it is resumed", func(ctx SpecContext) {
 		refresh(ctx, paused)
 		Expect(paused.Spec.Paused).To(BeTrue())
 		Expect(stampOf(ctx, paused)).To(BeEmpty())
@@ -66,7 +66,7 @@ var _ = Describe("Minutes later", Ordered, func() {
 		restarted(ctx, 1, paused)
 	}, NodeTimeout(patience))
 
-	It("the Pods of workloads with update strategy OnDelete still run; the request ends when somebody replaces them (C031)", func(ctx SpecContext) {
+	It("the Pods of workloads with update strategy OnDelete still run; the request ends when somebody replaces them", func(ctx SpecContext) {
 		reasonOf(ctx, v1alpha1.ReasonAwaitingManualReplacement, manual...)
 		for _, w := range manual {
 			for _, pod := range podsOf(ctx, w) {
@@ -84,7 +84,7 @@ var _ = Describe("Minutes later", Ordered, func() {
 		restarted(ctx, 1, waiting...)
 	}, NodeTimeout(patience))
 
-	It("an operator that resets the template is not fought for ever (C039)", longStory, func(ctx SpecContext) {
+	It("an operator that resets the template is not fought for ever", longStory, func(ctx SpecContext) {
 		Eventually(func(g Gomega) {
 			found, err := requestOf(ctx, fought)
 			g.Expect(err).NotTo(HaveOccurred())

@@ -41,7 +41,7 @@ func (b box) inside(of box) bool {
 	return b.X >= of.X-rim && b.Y >= of.Y-rim && b.X+b.Width <= of.X+of.Width+rim && b.Y+b.Height <= of.Y+of.Height+rim
 }
 
-// overlaps tells whether two rectangles have more in common than the empty rim that every text has.
+// overlaps reports whether two rectangles have more in common than the empty rim that every text has.
 func (b box) overlaps(c box) bool {
 	const rim = 3
 	return b.X+b.Width > c.X+rim && c.X+c.Width > b.X+rim && b.Y+b.Height > c.Y+rim && c.Y+c.Height > b.Y+rim

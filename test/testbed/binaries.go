@@ -19,7 +19,7 @@ type Binaries struct {
 	CertManagerCRDs string
 }
 
-// Satisfy tells whether the version of the control plane is the wanted one, such as
+// Satisfy reports whether the version of the control plane is the wanted one, such as
 // 1.30 or 1.30.3. No wish is met by every version.
 func (b Binaries) Satisfy(wanted string) bool { return isWanted(b.Kubernetes, wanted) }
 

@@ -35,7 +35,7 @@ func (e entry) exists() bool {
 	return err == nil
 }
 
-// use tells whether an entry exists, and notes that it is in use.
+// use reports whether an entry exists, and notes that it is in use.
 func (e entry) use() bool {
 	now := time.Now()
 	return os.Chtimes(e.folder(), now, now) == nil

@@ -46,7 +46,7 @@ type Component struct {
 	process *process.Process
 }
 
-// StartError tells why a component did not start.
+// StartError reports why a component did not start.
 type StartError struct {
 	Component string
 	// Log is the path of the component's log, Tail its last lines.
@@ -70,7 +70,7 @@ func (c *Component) Log() string { return c.spec.Log }
 // PID is the id of the current or last process.
 func (c *Component) PID() int { return c.current().PID() }
 
-// Running tells whether the process lives; a paused process does.
+// Running reports whether the process lives; a paused process does.
 func (c *Component) Running() bool { return c.current().Alive() }
 
 // Stop sends SIGTERM and waits until the process is gone. A paused process is

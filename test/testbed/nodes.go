@@ -91,7 +91,7 @@ func stageDocuments(images map[string]string) ([]string, error) {
 	return documents, nil
 }
 
-// playedExpression is a jq expression that tells whether a Pod runs as a process.
+// playedExpression is a jq expression that reports whether a Pod runs as a process.
 func playedExpression(images map[string]string) (string, error) {
 	var repositories []string
 	for repository := range images {

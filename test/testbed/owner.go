@@ -37,7 +37,7 @@ func own(dir string) (*os.File, error) {
 }
 
 // Owner returns the id of the process that owns the testbed in dir. Running
-// tells whether that process, or any process of the testbed, is still alive.
+// reports whether that process, or any process of the testbed, is still alive.
 func Owner(dir string) (pid int, running bool, err error) {
 	content, err := os.ReadFile(lockFile(dir))
 	if errors.Is(err, os.ErrNotExist) {

@@ -99,7 +99,7 @@ func compiledVersion(source string) (string, error) {
 	return string(version[1]), nil
 }
 
-// isWanted tells whether a version is the wanted one, of which the end may be
+// isWanted reports whether a version is the wanted one, of which the end may be
 // missing. No wish is met by every version.
 func isWanted(version, wanted string) bool {
 	wanted = strings.TrimPrefix(wanted, "v")

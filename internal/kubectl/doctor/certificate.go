@@ -46,7 +46,7 @@ func (p *Patient) certificate(ctx context.Context) {
 // certManager is the namespace that cert-manager is installed in, unless somebody chose another.
 const certManager = "cert-manager"
 
-// holds tells whether a webhook refuses in a namespace what it cannot be asked about.
+// holds reports whether a webhook refuses in a namespace what it cannot be asked about.
 func holds(webhook *admissionregistrationv1.ValidatingWebhook, namespace string) bool {
 	if webhook == nil || webhook.FailurePolicy == nil || *webhook.FailurePolicy != admissionregistrationv1.Fail {
 		return false

@@ -100,7 +100,7 @@ func (p *Patient) failed(err error, what string) {
 	p.found(Problem, "find out why the API server answers so, and run the doctor again", "%s: %v", what, err)
 }
 
-// Sick tells whether any finding is a problem.
+// Sick reports whether any finding is a problem.
 func Sick(findings []Finding) bool {
 	for _, finding := range findings {
 		if finding.Status == Problem {

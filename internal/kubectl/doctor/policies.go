@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// watches tells whether KICK looks at the policies of a namespace. Those of its own it tells that they manage nothing.
+// watches reports whether KICK looks at the policies of a namespace. Those of its own it tells that they manage nothing.
 func (p *Patient) watches(namespace string) bool {
 	watched := p.arguments["watch-namespaces"]
 	return watched == "" || namespace == p.Namespace || slices.Contains(strings.Split(watched, ","), namespace)

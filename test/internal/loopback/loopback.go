@@ -62,7 +62,7 @@ func (p *Ports) Release(ports ...int) {
 	}
 }
 
-// IsFree tells whether a server can listen on the port now, on the loopback
+// IsFree reports whether a server can listen on the port now, on the loopback
 // address as well as on all of them.
 func IsFree(port int) bool {
 	for _, host := range []string{"127.0.0.1", ""} {

@@ -49,7 +49,7 @@ func (p *Process) Done() <-chan struct{} { return p.done }
 // Exit is how the process ended; it is meaningful only once Done is closed.
 func (p *Process) Exit() Exit { return p.exit }
 
-// Alive tells whether the process has not ended yet.
+// Alive reports whether the process has not ended yet.
 func (p *Process) Alive() bool {
 	select {
 	case <-p.done:

@@ -102,7 +102,7 @@ func supervisorCommand(s *settings, progress *os.File) (*exec.Cmd, error) {
 	return cmd, nil
 }
 
-// relay copies progress to stdout, and tells whether it ended with readiness.
+// relay copies progress to stdout, and reports whether it ended with readiness.
 func relay(progress io.Reader) (ready bool) {
 	lines := bufio.NewScanner(progress)
 	for lines.Scan() {

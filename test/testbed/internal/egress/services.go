@@ -70,7 +70,7 @@ func (s *Services) find(host string) (*corev1.Service, error) {
 	return nil, nil
 }
 
-// isNameOf tells whether host is a DNS name of the Service.
+// isNameOf reports whether host is a DNS name of the Service.
 func isNameOf(host string, service *corev1.Service) bool {
 	rest, ok := strings.CutPrefix(host, service.Name+"."+service.Namespace)
 	return ok && (rest == "" || rest == ".svc" || strings.HasPrefix(rest, ".svc."))

@@ -168,7 +168,7 @@ func (c *container) exited(exit process.Exit) {
 	})
 }
 
-// restartsAfter tells whether the container is started again after an exit.
+// restartsAfter reports whether the container is started again after an exit.
 func (c *container) restartsAfter(code int) bool {
 	if c.worker.isEnding() {
 		return false

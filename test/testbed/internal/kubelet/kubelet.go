@@ -147,7 +147,7 @@ func (k *Kubelet) vanish(obj any) {
 	}
 }
 
-// plays tells whether a Pod is this Kubelet's: it is scheduled, and the image
+// plays reports whether a Pod is this Kubelet's: it is scheduled, and the image
 // of its first container is known.
 func (k *Kubelet) plays(pod *corev1.Pod) bool {
 	if pod.Spec.NodeName == "" || len(pod.Spec.Containers) == 0 {

@@ -103,7 +103,7 @@ func (c *container) place(value string) string {
 	return value
 }
 
-// listensOn tells whether a server of this Pod would listen on the host.
+// listensOn reports whether a server of this Pod would listen on the host.
 func (c *container) listensOn(host string) bool {
 	return slices.Contains([]string{"", "0.0.0.0", "::", "127.0.0.1", "localhost", c.worker.ip}, host)
 }

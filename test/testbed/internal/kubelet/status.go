@@ -189,7 +189,7 @@ func allReady(statuses []corev1.ContainerStatus) bool {
 	return true
 }
 
-// gatesOpen tells whether others have set the conditions that the Pod names as
+// gatesOpen reports whether others have set the conditions that the Pod names as
 // readiness gates.
 func gatesOpen(pod *corev1.Pod) bool {
 	for _, gate := range pod.Spec.ReadinessGates {
