@@ -92,7 +92,8 @@ var _ = Describe("A gate that was shut for hours", func() {
 			for _, w := range []client.Object{rolled, unused, lessUsed} {
 				Expect(revisions(ctx, w)).To(Equal(2), "the native rollout of %s, and no restart", w.GetName())
 			}
-			if found := existingRequest(ctx, replacement); !errors.IsNotFound(err) {
+			if found, err := requestOf(ctx, replacement); !errors.IsNotFound(err) {
+				Expect(err).NotTo(HaveOccurred())
 				Expect(found.Spec.TargetRef.UID).To(Equal(replacement.UID))
 				Expect(found.Status.Phase).To(Equal(v1alpha1.PhaseNoLongerRequired))
 			}

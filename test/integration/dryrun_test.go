@@ -38,7 +38,7 @@ var _ = Describe("kubectl diff", func() {
 		app(&other.Spec.Template).Image = "app:2"
 		Expect(diff(ctx, other)).To(ContainSubstring("+      - image: app:2"))
 		other.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: "2026-08-06T08:20:00Z"}
-		_, err = diff(ctx, other)
+		_, err := diff(ctx, other)
 		Expect(err).To(MatchError(And(ContainSubstring(`admission webhook "guard.kick.dev" denied the request`), ContainSubstring("KickPolicy everything"))))
 		restarted(ctx, 0, w)
 		Expect(app(templateOf(w)).Image).To(Equal("app"))
