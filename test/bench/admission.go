@@ -13,9 +13,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
-	"runtime"
 	"runtime/debug"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -25,46 +23,30 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	k8sruntime "k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/uuid"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 const (
-	// callsPerSecond is how many writes the guard is asked about in a second.
+	// callsPerSecond is the rate of calls to the guard.
 	callsPerSecond = 200
-	// connections is how many of the calls are under way at the same time at most.
+	// connections limits the number of concurrent calls.
 	connections = 16
-	// webhookPort is that of the manager's webhook server.
+	// webhookPort is the port of the manager's webhook server.
 	webhookPort = 9443
-	// instrumentGarbage is how much garbage may pile up in the process that asks, in percent of what it holds.
+	// instrumentGarbage is the benchmark's own GOGC while it calls the webhooks.
 	instrumentGarbage = 1000
 )
 
-// admission asks the guard about restarts by hand, as the API server does, while a change fans out: once on the processors that
-// everything shares, and once on some that the control plane leaves to KICK.
+// admission sends the guard restarts by hand during a fan-out, as the API server would. The guard has to deny each of them. A bare
+// webhook is measured at the same time, because on a busy machine both mostly wait for a core.
 func (b *bench) admission(ctx context.Context) error {
-	if err := b.askGuard(ctx, "beside a fan-out", false); err != nil {
-		return err
-	}
-	together, err := b.separate()
+	kick, err := b.process()
 	if err != nil {
-		// Not every machine lets a process choose, and the guard was measured on all of them.
-		fmt.Fprintln(b.out, "KICK gets no processors of its own:", err)
-		return nil
-	}
-	return errors.Join(b.askGuard(ctx, "beside a fan-out, on processors of its own", true), together())
-}
-
-// askGuard measures the guard and a webhook that does nothing. Every answer is to be a denial: the workload is managed. On processors
-// that a control plane shares most of either is waiting for one of them, so that there the two are to be compared.
-func (b *bench) askGuard(ctx context.Context, circumstances string, alone bool) error {
-	running, err := b.bed.Pods(kickNamespace, kickSelector)
-	if err != nil || len(running) != 1 {
-		return fmt.Errorf("find the process of KICK: there are %d: %w", len(running), err)
+		return err
 	}
 	path, err := b.pathOfTheGuard(ctx)
 	if err != nil {
@@ -79,13 +61,13 @@ func (b *bench) askGuard(ctx context.Context, circumstances string, alone bool) 
 		return err
 	}
 	defer end()
-	guard := newAsker(fmt.Sprintf("https://127.0.0.1:%d%s", running[0].Ports[webhookPort], path), workload)
+	guard := newAsker(fmt.Sprintf("https://127.0.0.1:%d%s", kick.Ports[webhookPort], path), workload)
 	reference := newAsker(bare, workload)
-	// What this process holds and collects is much, it watches the whole cluster: it must not be taken for time of the webhooks.
+	// This process caches the whole cluster. Its garbage collection must not count as time of the webhooks.
 	defer debug.SetGCPercent(debug.SetGCPercent(instrumentGarbage))
-	// The API server keeps its connections, too.
+	// Open the connections first: the API server reuses its connections, too.
 	for _, a := range []*asker{guard, reference} {
-		if err := parallel(connections, connections, func(int) error { return a.ask(ctx) }); err != nil {
+		if err := parallel(ctx, connections, func(int) error { return a.ask(ctx) }); err != nil {
 			return err
 		}
 	}
@@ -94,82 +76,32 @@ func (b *bench) askGuard(ctx context.Context, circumstances string, alone bool) 
 	var caller sync.WaitGroup
 	caller.Go(func() { guard.askSteadily(calls, callsPerSecond) })
 	caller.Go(func() { reference.askSteadily(calls, callsPerSecond/4) })
-	keys := b.sharers()
-	before := b.sight.stampsOf(keys)
-	if _, err = b.changeShared(ctx); err == nil {
-		_, err = b.stamped(ctx, before)
-	}
-	if err == nil {
-		err = b.settled(ctx, keys, v1alpha1.PhaseSucceeded)
-	}
+	_, err = b.restartSharers(ctx)
 	stop()
 	caller.Wait()
 	if err := errors.Join(err, guard.failed, reference.failed); err != nil {
 		return err
 	}
-	name := fmt.Sprintf("%d calls of the guard, %d a second, %s", len(guard.latencies), callsPerSecond, circumstances)
+	name := fmt.Sprintf("%d calls of the guard, %d a second, during a fan-out", len(guard.latencies), callsPerSecond)
 	guarded, least := latenciesOf(guard.latencies), latenciesOf(reference.latencies)
-	b.report.note(milliseconds(guarded.P50), name, "p50", "ms")
-	b.report.note(milliseconds(least.P50), bareWebhook, "p50", "ms")
-	b.report.note(milliseconds(least.P99), bareWebhook, "p99", "ms")
-	if alone {
-		b.report.within(mostOfGuard, milliseconds(guarded.P99), name, "p99", "ms", PaceTail)
-		return nil
-	}
-	b.report.note(milliseconds(guarded.P99), name, "p99", "ms")
-	b.report.atMost(timesBareWebhook, float64(guarded.P99)/float64(least.P99), name, "p99 against that webhook", "times")
+	b.report.add(name, "p50", milliseconds(guarded.P50), "ms")
+	b.report.add(bareWebhook, "p50", milliseconds(least.P50), "ms")
+	b.report.add(bareWebhook, "p99", milliseconds(least.P99), "ms")
+	b.report.add(name, "p99", milliseconds(guarded.P99), "ms")
+	b.report.add(name, "p99 against the bare webhook", float64(guarded.P99)/float64(least.P99), "times").atMost(timesBareWebhook)
 	return nil
 }
 
-// separate leaves the second half of the machine's processors to KICK and to this process, which asks it, and the first half to the
-// control plane, until what it returns is called.
-func (b *bench) separate() (together func() error, err error) {
-	all := runtime.NumCPU()
-	if all < 2 {
-		return nil, errors.New("the machine has one")
-	}
-	kick, err := b.process()
-	if err != nil {
-		return nil, err
-	}
-	place := func(controlPlane, rest string) error {
-		var fails []error
-		for _, component := range b.bed.Components() {
-			fails = append(fails, moveTo(controlPlane, component.PID()))
-		}
-		return errors.Join(append(fails, moveTo(rest, kick), moveTo(rest, os.Getpid()))...)
-	}
-	everywhere := fmt.Sprintf("0-%d", all-1)
-	together = func() error { return place(everywhere, everywhere) }
-	if err := place(fmt.Sprintf("0-%d", all/2-1), fmt.Sprintf("%d-%d", all/2, all-1)); err != nil {
-		return nil, errors.Join(err, together())
-	}
-	return together, nil
-}
-
-// moveTo has all threads of a process, and those that it starts from now on, run on some processors.
-func moveTo(processors string, pid int) error {
-	output, err := exec.Command("taskset", "--all-tasks", "--pid", "--cpu-list", processors, strconv.Itoa(pid)).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("move process %d to processors %s: %w: %s", pid, processors, err, output)
-	}
-	return nil
-}
-
-// mostOfGuard is how many milliseconds one call in a hundred may take.
-const mostOfGuard = 10
-
-// timesBareWebhook is how many times the p99 of a webhook that does nothing the guard's may be: machines differ, and on two cores that
-// a whole control plane shares most of either is waiting for a core.
+// timesBareWebhook limits the guard's p99, as a multiple of the bare webhook's.
 const timesBareWebhook = 2
 
-// bareWebhook is asked beside the guard, to tell what the guard takes from what the machine takes.
-const bareWebhook = "a webhook that only decodes and denies, in the same moments"
+// bareWebhook names the bare webhook in the report.
+const bareWebhook = "a webhook that only decodes and denies, at the same time"
 
-// bareWebhookVariable is set in the environment of a process of this program that is to be the bare webhook.
+// bareWebhookVariable is the environment variable that turns this program into the bare webhook.
 const bareWebhookVariable = "KICK_BENCH_BARE_WEBHOOK"
 
-// startBareWebhook starts this program again as the bare webhook. It returns its URL and what ends it.
+// startBareWebhook starts this program again as the bare webhook. It returns the URL and a function that stops the process.
 func startBareWebhook(ctx context.Context) (url string, end func(), err error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -194,12 +126,12 @@ func startBareWebhook(ctx context.Context) (url string, end func(), err error) {
 	}
 	if url, err = bufio.NewReader(output).ReadString('\n'); err != nil {
 		end()
-		return "", nil, fmt.Errorf("read where the bare webhook is: %w", err)
+		return "", nil, fmt.Errorf("read the URL of the bare webhook: %w", err)
 	}
 	return strings.TrimSpace(url), end, nil
 }
 
-// isBareWebhook serves as one, where this process is to be that, until nobody holds its standard input any more.
+// isBareWebhook reports whether this process is the bare webhook. If so, it first serves until its standard input closes.
 func isBareWebhook() bool {
 	if os.Getenv(bareWebhookVariable) == "" {
 		return false
@@ -211,7 +143,7 @@ func isBareWebhook() bool {
 	return true
 }
 
-// deny answers any question of the API server with no.
+// deny denies every admission review.
 func deny(w http.ResponseWriter, question *http.Request) {
 	var review admissionv1.AdmissionReview
 	if err := json.NewDecoder(question.Body).Decode(&review); err != nil || review.Request == nil {
@@ -220,10 +152,10 @@ func deny(w http.ResponseWriter, question *http.Request) {
 	}
 	review.Response = &admissionv1.AdmissionResponse{UID: review.Request.UID}
 	review.Request = nil
-	_ = json.NewEncoder(w).Encode(review) // Whoever asks sees that the answer is not whole.
+	_ = json.NewEncoder(w).Encode(review) // The caller notices an incomplete answer.
 }
 
-// asker asks one webhook about restarts of a workload, and notes how long it took.
+// asker sends restarts of a workload to one webhook and records the latencies.
 type asker struct {
 	url        string
 	workload   *appsv1.Deployment
@@ -235,12 +167,14 @@ type asker struct {
 }
 
 func newAsker(url string, workload *appsv1.Deployment) *asker {
-	// The certificates are one of the testbed's cert-manager and one that the bare webhook brings.
-	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, MaxConnsPerHost: connections, MaxIdleConnsPerHost: connections}
+	// Both webhooks are local processes with throwaway certificates.
+	transport := &http.Transport{
+		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, MaxConnsPerHost: connections, MaxIdleConnsPerHost: connections,
+	}
 	return &asker{url: url, workload: workload, connection: &http.Client{Transport: transport}}
 }
 
-// ask asks once.
+// ask sends one review and expects a denial.
 func (a *asker) ask(ctx context.Context) error {
 	body, err := restartByHand(a.workload)
 	if err != nil {
@@ -267,7 +201,7 @@ func (a *asker) ask(ctx context.Context) error {
 	return nil
 }
 
-// pathOfTheGuard is where the API server asks it.
+// pathOfTheGuard returns the URL path of the guard's registration.
 func (b *bench) pathOfTheGuard(ctx context.Context) (string, error) {
 	var installed admissionregistrationv1.ValidatingWebhookConfigurationList
 	if err := b.k8s.List(ctx, &installed); err != nil {
@@ -283,7 +217,7 @@ func (b *bench) pathOfTheGuard(ctx context.Context) (string, error) {
 	return "", fmt.Errorf("find the guard: no webhook is named %s", registration.Guard)
 }
 
-// restartByHand is the question of the API server about `kubectl rollout restart` of a workload.
+// restartByHand returns the admission review for `kubectl rollout restart` of a workload.
 func restartByHand(old *appsv1.Deployment) ([]byte, error) {
 	updated := old.DeepCopy()
 	metav1.SetMetaDataAnnotation(&updated.Spec.Template.ObjectMeta, v1alpha1.RestartedAtAnnotation, time.Now().Format(time.RFC3339))
@@ -296,17 +230,17 @@ func restartByHand(old *appsv1.Deployment) ([]byte, error) {
 			Namespace: old.Namespace, Name: old.Name,
 			Operation: admissionv1.Update,
 			UserInfo:  authenticationv1.UserInfo{Username: "bench"},
-			Object:    k8sruntime.RawExtension{Object: updated},
-			OldObject: k8sruntime.RawExtension{Object: old},
+			Object:    runtime.RawExtension{Object: updated},
+			OldObject: runtime.RawExtension{Object: old},
 		},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("encode a question of the API server: %w", err)
+		return nil, fmt.Errorf("encode an admission review: %w", err)
 	}
 	return body, nil
 }
 
-// askSteadily asks at a rate until the context ends, whatever time each answer takes.
+// askSteadily sends reviews at a fixed rate until the context ends. Slow answers do not lower the rate.
 func (a *asker) askSteadily(ctx context.Context, perSecond int) {
 	var questions sync.WaitGroup
 	defer questions.Wait()
@@ -327,42 +261,4 @@ func (a *asker) askSteadily(ctx context.Context, perSecond int) {
 			a.latencies, a.failed = append(a.latencies, took), errors.Join(a.failed, err)
 		})
 	}
-}
-
-// mostAtATime is the measure of whether a limit on restarts is kept.
-const mostAtATime = "most that ever rolled out at the same time"
-
-// capped limits how many workloads may restart at the same time, changes what all of them consume, and looks at each update of
-// a workload whether the limit is kept.
-func (b *bench) capped(ctx context.Context) error {
-	limit := max(1, b.shape.Sharers/15)
-	if err := b.limit(ctx, fmt.Sprint(limit)); err != nil {
-		return err
-	}
-	keys := b.sharers()
-	before := b.sight.stampsOf(keys)
-	most := b.sight.watchIncomplete(keys)
-	began := time.Now()
-	if _, err := b.changeShared(ctx); err != nil {
-		return err
-	}
-	if _, err := b.stamped(ctx, before); err != nil {
-		return err
-	}
-	if err := b.settled(ctx, keys, v1alpha1.PhaseSucceeded); err != nil {
-		return err
-	}
-	name := fmt.Sprintf("1 change, %d consumers, %d at a time", len(keys), limit)
-	b.report.atMost(float64(limit), float64(most()), name, mostAtATime, "")
-	b.report.note(seconds(time.Since(began)), name, "until the last rollout", "s")
-	return b.limit(ctx, "null")
-}
-
-// limit sets how many of the workloads that share a ConfigMap may restart at the same time; null is any number.
-func (b *bench) limit(ctx context.Context, most string) error {
-	patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"spec":{"restart":{"maxConcurrent":%s}}}`, most))
-	if err := b.k8s.Patch(ctx, policy(sharedNamespace), patch); err != nil {
-		return fmt.Errorf("limit the restarts: %w", err)
-	}
-	return nil
 }

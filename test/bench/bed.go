@@ -9,12 +9,15 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -34,11 +37,8 @@ var scheme = newScheme()
 
 func newScheme() *runtime.Scheme {
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha1.AddToScheme} {
-		if err := add(scheme); err != nil {
-			panic(err)
-		}
-	}
+	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
+	utilruntime.Must(v1alpha1.AddToScheme(scheme))
 	return scheme
 }
 
@@ -54,13 +54,12 @@ type bench struct {
 	k8s    client.Client
 	sight  *sight
 	// revision numbers the values that sources are changed to.
-	revision int
-	// adopted is how long the adoption took.
-	adopted time.Duration
+	revision atomic.Int64
+	// replaced is set once KICK has stopped for good and another tool restarts the workloads.
+	replaced bool
 }
 
-// start boots a control plane, installs KICK and loads the shape beside it while KICK is stopped, so that the first phase
-// shows what it does on a cluster it has never seen.
+// start boots a control plane, installs KICK and loads the shape. It leaves KICK stopped, so the first phase shows an adoption.
 func (b *bench) start(ctx context.Context) error {
 	manager, err := filepath.Abs(b.options.manager)
 	if err != nil {
@@ -86,7 +85,7 @@ func (b *bench) start(ctx context.Context) error {
 	if b.k8s, err = client.New(b.config, client.Options{Scheme: scheme}); err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
-	if err := b.install(ctx); err != nil {
+	if err := b.install(ctx, "--set=maxConcurrentRestarts=0"); err != nil {
 		return err
 	}
 	if b.sight, err = watchCluster(ctx, b.config); err != nil {
@@ -95,7 +94,7 @@ func (b *bench) start(ctx context.Context) error {
 	return b.load(ctx)
 }
 
-// stop ends the control plane. Its folder is kept if asked for.
+// stop ends the control plane and removes its folder, unless -keep is set.
 func (b *bench) stop(ctx context.Context) error {
 	if b.bed == nil {
 		return nil
@@ -110,18 +109,19 @@ func (b *bench) stop(ctx context.Context) error {
 	return os.RemoveAll(b.bed.Dir())
 }
 
-func (b *bench) install(ctx context.Context) error {
+// install installs or upgrades the chart with one replica and the given settings.
+func (b *bench) install(ctx context.Context, settings ...string) error {
 	arguments := []string{
-		"install", "kick", b.options.chart, "--namespace", kickNamespace, "--create-namespace", "--wait", "--timeout", "5m",
-		"--set", "replicas=1", "--set", "maxConcurrentRestarts=0",
+		"upgrade", "--install", "kick", b.options.chart, "--namespace", kickNamespace, "--create-namespace", "--wait", "--timeout", "5m",
+		"--reset-values", "--set=replicas=1",
 	}
-	if output, err := b.bed.Helm(ctx, append(arguments, b.options.helm...)...); err != nil {
+	if output, err := b.bed.Helm(ctx, slices.Concat(arguments, settings, b.options.helm)...); err != nil {
 		return fmt.Errorf("install KICK: %w: %s", err, output)
 	}
 	return nil
 }
 
-// load creates the shape: the policies first, which have to pass KICK's webhook, and all the rest while KICK is down.
+// load creates the shape. The policies come first, because they need KICK's webhook. KICK is stopped for the rest.
 func (b *bench) load(ctx context.Context) error {
 	began := time.Now()
 	var namespaces, policies []client.Object
@@ -139,7 +139,7 @@ func (b *bench) load(ctx context.Context) error {
 	if err := b.create(ctx, b.shape.stock(), workloads); err != nil {
 		return err
 	}
-	err := b.poll(ctx, time.Second, "the workloads to be rolled out", func() (bool, error) {
+	err := poll(ctx, time.Second, "the workloads to be rolled out", func() (bool, error) {
 		return b.sight.rolledOut(keysOf(workloads)) == len(workloads), nil
 	})
 	fmt.Fprintf(b.out, "loaded %d workloads in %s\n", len(workloads), time.Since(began).Round(time.Second))
@@ -149,7 +149,7 @@ func (b *bench) load(ctx context.Context) error {
 // create makes objects, batch by batch.
 func (b *bench) create(ctx context.Context, batches ...[]client.Object) error {
 	for _, batch := range batches {
-		err := parallel(len(batch), loaders, func(i int) error { return b.k8s.Create(ctx, batch[i]) })
+		err := parallel(ctx, len(batch), func(i int) error { return b.k8s.Create(ctx, batch[i]) })
 		if err != nil {
 			return fmt.Errorf("load the shape: %w", err)
 		}
@@ -165,7 +165,7 @@ func keysOf(objects []client.Object) []client.ObjectKey {
 	return keys
 }
 
-// apps are the first n workloads of the shape that have sources of their own, from an index on.
+// apps returns n workloads that have sources of their own, starting at an index.
 func (b *bench) apps(from, n int) []client.ObjectKey {
 	keys := make([]client.ObjectKey, n)
 	for i := range keys {
@@ -183,7 +183,7 @@ func (b *bench) sharers() []client.ObjectKey {
 	return keys
 }
 
-// everyWorkload of the shape.
+// everyWorkload returns all workloads of the shape.
 func (b *bench) everyWorkload() []client.ObjectKey { return keysOf(b.shape.workloads()) }
 
 // stopKick ends the manager and waits until its process is gone.
@@ -193,38 +193,37 @@ func (b *bench) stopKick(ctx context.Context) error { return b.scaleKick(ctx, 0)
 func (b *bench) startKick(ctx context.Context) error { return b.scaleKick(ctx, 1) }
 
 func (b *bench) scaleKick(ctx context.Context, replicas int) error {
-	patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas))
 	kick := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: kickNamespace, Name: "kick"}}
-	if err := b.k8s.Patch(ctx, kick, patch); err != nil {
-		return fmt.Errorf("scale KICK: %w", err)
+	if err := b.patch(ctx, kick, `{"spec":{"replicas":%d}}`, replicas); err != nil {
+		return err
 	}
-	return b.poll(ctx, 20*time.Millisecond, fmt.Sprintf("KICK to have %d processes", replicas), func() (bool, error) {
+	return poll(ctx, 20*time.Millisecond, fmt.Sprintf("KICK to have %d processes", replicas), func() (bool, error) {
 		running, err := b.bed.Pods(kickNamespace, kickSelector)
 		return len(running) == replicas, err
 	})
 }
 
-// ready waits until the manager is.
+// ready waits until the manager is ready.
 func (b *bench) ready(ctx context.Context) error { return b.replicasReady(ctx, 1) }
 
 func (b *bench) replicasReady(ctx context.Context, replicas int32) error {
 	kick := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: kickNamespace, Name: "kick"}}
-	return b.poll(ctx, 50*time.Millisecond, "KICK to be ready", func() (bool, error) {
+	return poll(ctx, 50*time.Millisecond, "KICK to be ready", func() (bool, error) {
 		err := b.k8s.Get(ctx, client.ObjectKeyFromObject(kick), kick)
 		return kick.Status.ReadyReplicas == replicas, err
 	})
 }
 
-// usage of the one process of KICK.
+// usage returns the usage of KICK's only process.
 func (b *bench) usage() (Usage, error) {
-	pid, err := b.process()
+	process, err := b.process()
 	if err != nil {
 		return Usage{}, err
 	}
-	return usageOf(pid)
+	return usageOf(process.PID)
 }
 
-// usages are those of all processes of KICK, by their ids.
+// usages returns the usage of each of KICK's processes, by process ID.
 func (b *bench) usages() (map[int]Usage, error) {
 	running, err := b.bed.Pods(kickNamespace, kickSelector)
 	if err != nil {
@@ -239,33 +238,48 @@ func (b *bench) usages() (map[int]Usage, error) {
 	return usages, nil
 }
 
-// process is the id of the one process of KICK.
-func (b *bench) process() (int, error) {
+// reportUsage adds the peak memory and the CPU time of KICK's process to the report.
+func (b *bench) reportUsage(phase string) error {
+	usage, err := b.usage()
+	if err != nil {
+		return err
+	}
+	b.report.add(phase, "peak RSS since the last start", mebibytes(usage.PeakRSS), "MiB").atMost(peakMebibytes)
+	b.report.add(phase, "CPU since the last start", usage.CPU.Seconds(), "s")
+	return nil
+}
+
+// process returns KICK's only process.
+func (b *bench) process() (testbed.PodProcess, error) {
 	running, err := b.bed.Pods(kickNamespace, kickSelector)
-	if err != nil || len(running) != 1 {
-		return 0, fmt.Errorf("find the process of KICK: there are %d: %w", len(running), err)
+	if err != nil {
+		return testbed.PodProcess{}, fmt.Errorf("find the process of KICK: %w", err)
 	}
-	return running[0].PID, nil
+	if len(running) != 1 {
+		return testbed.PodProcess{}, fmt.Errorf("KICK has %d processes, want 1", len(running))
+	}
+	return running[0], nil
 }
 
-// changeShared gives the shared ConfigMap another value and returns when that was answered.
+// patch formats a merge patch and applies it to the object.
+func (b *bench) patch(ctx context.Context, object client.Object, format string, values ...any) error {
+	if err := b.k8s.Patch(ctx, object, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, format, values...))); err != nil {
+		return fmt.Errorf("patch %T %s: %w", object, client.ObjectKeyFromObject(object), err)
+	}
+	return nil
+}
+
+// changeShared gives the shared ConfigMap a new value and returns the time of the API server's answer.
 func (b *bench) changeShared(ctx context.Context) (time.Time, error) {
-	b.revision++
-	patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"data":{"value":"%d"}}`, b.revision))
-	if err := b.k8s.Patch(ctx, configMap(sharedNamespace, sharedName, 0), patch); err != nil {
-		return time.Time{}, fmt.Errorf("change the shared ConfigMap: %w", err)
-	}
-	return time.Now(), nil
+	err := b.patch(ctx, configMap(sharedNamespace, sharedName, 0), `{"data":{"value":"%d"}}`, b.revision.Add(1))
+	return time.Now(), err
 }
 
-// change gives the Secrets of the names another value and returns when the first of the changes was answered.
+// change gives the Secrets a new value and returns the time of the API server's first answer.
 func (b *bench) change(ctx context.Context, keys ...client.ObjectKey) (time.Time, error) {
-	b.revision++
-	patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"stringData":{"value":"%d"}}`, b.revision))
 	answered := make([]time.Time, len(keys))
-	err := parallel(len(keys), loaders, func(i int) error {
-		object := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: keys[i].Namespace, Name: keys[i].Name}}
-		err := b.k8s.Patch(ctx, object, patch)
+	err := parallel(ctx, len(keys), func(i int) error {
+		err := b.patch(ctx, secret(keys[i].Namespace, keys[i].Name, 0), `{"stringData":{"value":"%d"}}`, b.revision.Add(1))
 		answered[i] = time.Now()
 		return err
 	})

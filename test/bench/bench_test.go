@@ -21,8 +21,10 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 	if _, err := os.Stat("../../bin/manager"); err != nil {
 		t.Fatal("run `make build`, or `make test-bench`, which does: ", err)
 	}
-	// Release records that are few and large, so that it would show if their contents were held.
-	o, err := parseOptions([]string{"-scale=0.01", "-repeat=4", "-idle=5s", "-release-bytes=500000", "-phases=" + everyPhaseBut("big-secret", "peer")})
+	// The release records are large, so caching their contents would show.
+	o, err := parseOptions([]string{
+		"-scale=0.01", "-repeat=4", "-idle=5s", "-release-bytes=500000", "-phases=" + everyPhaseBut("big-secret", "peer"),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,6 +48,7 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 		{"standby: writes", report.Traffic["standby"].Writes(), 0},
 		{"one change, one consumer: requests", report.Traffic["change"].Total(), requestsPerChange * o.repeat},
 		{"one change, many consumers: requests", report.Traffic["fan-out"].Total(), requestsPerConsumer*shape.Sharers + 10},
+		{"defaults, one change: requests", report.Traffic["defaults/change"].Total(), requestsPerChange * o.repeat},
 		{"outage: reads of sources", report.Traffic["outage"].SourceReads(), shape.Missed + keyReads},
 		{"metadata touches: reads", report.Traffic["touches"].Reads(), shape.Touches},
 		{"metadata touches: writes", report.Traffic["touches"].Writes(), 0},
@@ -55,24 +58,18 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 			t.Errorf("%s: %d, want at most %d", tc.what, tc.got, tc.atMost)
 		}
 	}
-	capped := slices.IndexFunc(report.Rows, func(r Row) bool { return r.Measure == mostAtATime })
+	capped := slices.IndexFunc(report.Rows, func(r *Row) bool { return r.Measure == mostAtATime })
 	if capped < 0 || report.Rows[capped].Measured == 0 || !report.Rows[capped].Met() {
-		t.Errorf("the limit on concurrent restarts was not kept, or not looked at: row %d", capped)
+		t.Errorf("the limit on concurrent restarts was not kept, or not measured: row %d", capped)
 	}
-	// Held, the contents that are added would be a fifth of the memory (C112).
-	grown := slices.IndexFunc(report.Rows, func(r Row) bool { return r.Measure == growthAfterStart })
+	// Caching the added contents would take a fifth more memory.
+	grown := slices.IndexFunc(report.Rows, func(r *Row) bool { return r.Measure == growthAfterStart })
 	if grown < 0 || report.Rows[grown].Measured > 10 {
-		t.Errorf("memory grows with Secrets that nobody consumes, or was not looked at: row %d of %v", grown, report.Rows)
+		t.Errorf("memory grows with Secrets that nobody consumes, or was not measured: row %d", grown)
 	}
 }
 
-// everyPhaseBut lists all phases but some, the optional ones too.
+// everyPhaseBut lists all phases, including the optional ones, except the given ones.
 func everyPhaseBut(left ...string) string {
-	var names []string
-	for _, p := range phases {
-		if !slices.Contains(left, p.name) {
-			names = append(names, p.name)
-		}
-	}
-	return strings.Join(names, ",")
+	return strings.Join(slices.DeleteFunc(phaseNames(), func(name string) bool { return slices.Contains(left, name) }), ",")
 }

@@ -10,101 +10,112 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Targets for the work behind a change, and how much of it a restart needs.
-const (
-	requestsPerChange   = 14
-	requestsPerConsumer = 11
-	readsPerRestart     = 4
-)
+// experiment changes sources and waits for the rollouts. It returns each workload's time from change to stamp.
+type experiment func(context.Context) ([]time.Duration, error)
 
-// oneChange changes one Secret with one consumer, again and again.
-func (b *bench) oneChange(ctx context.Context) error {
-	mark := b.bed.Audit().Mark()
+// restarts runs the trigger and waits until the workloads have restarted. The latencies count from the time that the trigger returns.
+func (b *bench) restarts(ctx context.Context, keys []client.ObjectKey, trigger func() (time.Time, error)) ([]time.Duration, error) {
+	before := b.sight.stampsOf(keys)
+	began, err := trigger()
+	if err != nil {
+		return nil, err
+	}
+	var latencies []time.Duration
+	err = poll(ctx, 20*time.Millisecond, fmt.Sprintf("%d restarts", len(keys)), func() (bool, error) {
+		latencies = b.sight.latencies(before, began)
+		return len(latencies) == len(keys) && b.sight.rolledOut(keys) == len(keys), nil
+	})
+	if err != nil || b.replaced {
+		return latencies, err
+	}
+	return latencies, b.settled(ctx, keys, v1alpha1.PhaseSucceeded)
+}
+
+// restartApps changes the workloads' own Secrets at once.
+func (b *bench) restartApps(ctx context.Context, keys ...client.ObjectKey) ([]time.Duration, error) {
+	return b.restarts(ctx, keys, func() (time.Time, error) { return b.change(ctx, keys...) })
+}
+
+// restartSingly changes one Secret after the other, and waits for each rollout.
+func (b *bench) restartSingly(ctx context.Context) ([]time.Duration, error) {
 	var latencies []time.Duration
 	for _, key := range b.apps(0, b.options.repeat) {
-		only := []client.ObjectKey{key}
-		before := b.sight.stampsOf(only)
-		answered, err := b.change(ctx, key)
+		single, err := b.restartApps(ctx, key)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		at, err := b.stamped(ctx, before)
-		if err != nil {
-			return err
-		}
-		latencies = append(latencies, since(answered, at)...)
-		if err := b.settled(ctx, only, v1alpha1.PhaseSucceeded); err != nil {
-			return err
-		}
+		latencies = append(latencies, single...)
+	}
+	return latencies, nil
+}
+
+// restartSharers changes the ConfigMap that many workloads share.
+func (b *bench) restartSharers(ctx context.Context) ([]time.Duration, error) {
+	return b.restarts(ctx, b.sharers(), func() (time.Time, error) { return b.changeShared(ctx) })
+}
+
+// restartBurst changes many Secrets at once.
+func (b *bench) restartBurst(ctx context.Context) ([]time.Duration, error) {
+	return b.restartApps(ctx, b.apps(0, b.shape.Burst)...)
+}
+
+// outcome is the result of an experiment with KICK.
+type outcome struct {
+	Latencies
+	requestsPerRestart float64
+}
+
+// record runs an experiment and stores its latencies and KICK's traffic under a name.
+func (b *bench) record(ctx context.Context, name string, run experiment) (outcome, error) {
+	mark := b.bed.Audit().Mark()
+	latencies, err := run(ctx)
+	if err != nil {
+		return outcome{}, err
 	}
 	traffic, err := b.calm(ctx, mark)
 	if err != nil {
+		return outcome{}, err
+	}
+	b.report.Traffic[name], b.report.Stamps[name] = traffic, latenciesOf(latencies)
+	return outcome{b.report.Stamps[name], float64(traffic.Total()) / float64(len(latencies))}, nil
+}
+
+// oneChange measures changes of Secrets with one consumer each.
+func (b *bench) oneChange(ctx context.Context) error {
+	got, err := b.record(ctx, "change", b.restartSingly)
+	if err != nil {
 		return err
 	}
-	b.report.Traffic["change"] = traffic
 	name := fmt.Sprintf("1 change, 1 consumer (%d times)", b.options.repeat)
-	percentiles := b.report.stamps("change", latencies)
-	b.report.within(20, milliseconds(percentiles.P50), name, "change → stamp, p50", "ms", PaceTypical)
-	b.report.within(40, milliseconds(percentiles.P99), name, "change → stamp, p99", "ms", PaceTail)
-	b.report.atMost(requestsPerChange, float64(traffic.Total())/float64(b.options.repeat), name, "requests per change", "")
+	b.report.add(name, "change → stamp, p50", milliseconds(got.P50), "ms")
+	b.report.add(name, "change → stamp, p99", milliseconds(got.P99), "ms").within(changeP99Milliseconds, PaceTail)
+	b.report.add(name, "requests per change", got.requestsPerRestart, "").atMost(requestsPerChange)
 	return nil
 }
 
-// fanOut changes the ConfigMap that many workloads share.
+// fanOut measures one change with many consumers.
 func (b *bench) fanOut(ctx context.Context) error {
-	keys := b.sharers()
-	mark, before := b.bed.Audit().Mark(), b.sight.stampsOf(keys)
-	answered, err := b.changeShared(ctx)
+	got, err := b.record(ctx, "fan-out", b.restartSharers)
 	if err != nil {
 		return err
 	}
-	at, err := b.stamped(ctx, before)
-	if err != nil {
-		return err
-	}
-	if err := b.settled(ctx, keys, v1alpha1.PhaseSucceeded); err != nil {
-		return err
-	}
-	traffic, err := b.calm(ctx, mark)
-	if err != nil {
-		return err
-	}
-	b.report.Traffic["fan-out"] = traffic
-	name := fmt.Sprintf("1 change, %d consumers", len(keys))
-	percentiles := b.report.stamps("fan-out", since(answered, at))
-	b.report.within(6, seconds(percentiles.Max), name, "last stamp", "s", PaceTypical)
-	b.report.atMost(requestsPerConsumer, float64(traffic.Total())/float64(len(keys)), name, "requests per consumer", "")
+	name := fmt.Sprintf("1 change, %d consumers", b.shape.Sharers)
+	b.report.add(name, "last stamp", got.Max.Seconds(), "s").within(fanOutSeconds, PaceTypical)
+	b.report.add(name, "requests per consumer", got.requestsPerRestart, "").atMost(requestsPerConsumer)
 	return nil
 }
 
-// burst changes many Secrets at once.
+// burst measures many changes at once.
 func (b *bench) burst(ctx context.Context) error {
-	keys := b.apps(0, b.shape.Burst)
-	mark, before := b.bed.Audit().Mark(), b.sight.stampsOf(keys)
-	began := time.Now()
-	answered, err := b.change(ctx, keys...)
+	got, err := b.record(ctx, "burst", b.restartBurst)
 	if err != nil {
 		return err
 	}
-	spread := time.Since(began)
-	at, err := b.stamped(ctx, before)
-	if err != nil {
-		return err
-	}
-	if err := b.settled(ctx, keys, v1alpha1.PhaseSucceeded); err != nil {
-		return err
-	}
-	traffic, err := b.calm(ctx, mark)
-	if err != nil {
-		return err
-	}
-	b.report.Traffic["burst"] = traffic
-	name := fmt.Sprintf("%d sources changed at once", len(keys))
-	percentiles := b.report.stamps("burst", since(answered, at))
-	b.report.note(seconds(spread), name, "the changes took", "s")
-	b.report.within(10, seconds(percentiles.Max), name, "last stamp", "s", PaceTypical)
-	b.report.note(float64(traffic.Total())/float64(len(keys)), name, "requests per change", "")
-	return nil
+	name := fmt.Sprintf("%d sources changed at once", b.shape.Burst)
+	b.report.add(name, "change → stamp, p50", got.P50.Seconds(), "s")
+	b.report.add(name, "last stamp", got.Max.Seconds(), "s").within(burstSeconds, PaceTypical)
+	b.report.add(name, "requests per change", got.requestsPerRestart, "")
+	return b.reportUsage(name)
 }
 
 // outage changes Secrets while KICK is down.
@@ -116,28 +127,39 @@ func (b *bench) outage(ctx context.Context) error {
 	if _, err := b.change(ctx, keys...); err != nil {
 		return err
 	}
-	mark, before := b.bed.Audit().Mark(), b.sight.stampsOf(keys)
-	if err := b.startKick(ctx); err != nil {
-		return err
+	start := func() (time.Time, error) {
+		err := b.startKick(ctx)
+		return time.Now(), err
 	}
-	began := time.Now()
-	at, err := b.stamped(ctx, before)
+	got, err := b.record(ctx, "outage", func(ctx context.Context) ([]time.Duration, error) { return b.restarts(ctx, keys, start) })
 	if err != nil {
 		return err
 	}
-	if err := b.settled(ctx, keys, v1alpha1.PhaseSucceeded); err != nil {
-		return err
-	}
-	traffic, err := b.calm(ctx, mark)
-	if err != nil {
-		return err
-	}
-	b.report.Traffic["outage"] = traffic
-	name := fmt.Sprintf("%d changes while down", len(keys))
-	percentiles := b.report.stamps("outage", since(began, at))
-	b.report.within(5, seconds(percentiles.Max), name, "last stamp after the start of the process", "s", PaceTypical)
-	b.report.atMost(float64(len(keys)), float64(traffic.SourceReads()-keyReads), name, "reads of sources", "")
-	others := traffic.Reads() - (traffic.SourceReads() - keyReads) - readsPerRestart*len(keys)
-	b.report.atMost(constantReads, float64(others), name, fmt.Sprintf("other reads beyond %d per restart", readsPerRestart), "")
+	name, traffic := fmt.Sprintf("%d changes while down", len(keys)), b.report.Traffic["outage"]
+	sourceReads := traffic.SourceReads() - keyReads
+	otherReads := traffic.Reads() - sourceReads - readsPerRestart*len(keys)
+	b.report.add(name, "last stamp after the start of the process", got.Max.Seconds(), "s").within(5, PaceTypical)
+	b.report.add(name, "reads of sources", float64(sourceReads), "").atMost(float64(len(keys)))
+	b.report.add(name, fmt.Sprintf("other reads beyond %d per restart", readsPerRestart), float64(otherReads), "").atMost(constantReads)
 	return nil
+}
+
+// mostAtATime names the row that shows whether KICK keeps a limit on restarts.
+const mostAtATime = "most rollouts at the same time"
+
+// capped repeats the fan-out under a policy's limit on concurrent restarts. It checks the limit at each update of a workload.
+func (b *bench) capped(ctx context.Context) error {
+	const setLimit = `{"spec":{"restart":{"maxConcurrent":%v}}}`
+	limit := max(1, b.shape.Sharers/15)
+	if err := b.patch(ctx, policy(sharedNamespace), setLimit, limit); err != nil {
+		return err
+	}
+	most, began := b.sight.watchIncomplete(b.sharers()), time.Now()
+	if _, err := b.restartSharers(ctx); err != nil {
+		return err
+	}
+	name := fmt.Sprintf("1 change, %d consumers, %d at a time", b.shape.Sharers, limit)
+	b.report.add(name, mostAtATime, float64(most()), "").atMost(float64(limit))
+	b.report.add(name, "until the last rollout", time.Since(began).Seconds(), "s")
+	return b.patch(ctx, policy(sharedNamespace), setLimit, "null")
 }

@@ -1,6 +1,9 @@
-// Command bench measures KICK as its users run it: installed by Helm with the chart as it is, on a real control plane that
-// holds a cluster of a given shape. It prints one Markdown table of targets and measurements and writes all of it as JSON.
+// Command bench measures KICK on a real control plane. It installs the chart with Helm, loads a cluster of a given shape, prints
+// a Markdown table of targets and measurements, and can write them as JSON.
 //
-// What counts are the numbers of requests, taken from the audit log of the API server, and memory. Times belong to the
-// machine: no test may assert them, and their targets go by what a client that does the least takes in the same run.
+// Most phases run with no quiet period, no minimum interval and no limit on restarts, so that they show KICK's own work. The
+// phase "defaults" measures changes with the defaults of the chart and the policy.
+//
+// Request counts come from the API server's audit log. Times depend on the machine: no test asserts them, and their targets grow
+// where the reference client is slow in the same run.
 package main

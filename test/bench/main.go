@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -17,7 +18,7 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 )
 
-// options are what the command line says.
+// options holds the command line's settings.
 type options struct {
 	scale       float64
 	release     int
@@ -30,29 +31,31 @@ type options struct {
 	peer        string
 	environment map[string]string
 
-	// Where the manager and the chart are, seen from the working folder.
+	// manager and chart are paths, absolute or relative to the working folder.
 	manager string
 	chart   string
 }
 
 func parseOptions(arguments []string) (options, error) {
-	o := options{manager: "../../bin/manager", chart: "../../charts/kick", environment: map[string]string{"GOMAXPROCS": "2"}}
+	o := options{chart: "../../charts/kick", environment: map[string]string{"GOMAXPROCS": "2"}}
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.Float64Var(&o.scale, "scale", 0.02,
 		"The size of the cluster, as a multiple of shape S: 200 namespaces, 2,300 Deployments, 10,000 Secrets and ConfigMaps.")
 	flags.IntVar(&o.release, "release-bytes", 50<<10,
 		"How large the release records of Helm are. KICK does not read them; the API server and etcd hold them.")
-	flags.Func("phases", "The phases to run, separated by commas; all but the optional ones by default. One of "+phaseNames()+".",
+	flags.StringVar(&o.manager, "manager", "../../bin/manager", "The manager binary to measure. It has to accept this chart's flags.")
+	flags.Func("phases", "The phases to run, separated by commas: "+strings.Join(phaseNames(), ", ")+". (default all but the optional ones)",
 		func(text string) error {
-			for name := range strings.SplitSeq(text, ",") {
-				if name != "" {
-					o.phases = append(o.phases, name)
+			for name := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' }) {
+				if !slices.Contains(phaseNames(), name) {
+					return fmt.Errorf("there is no phase %q", name)
 				}
+				o.phases = append(o.phases, name)
 			}
 			return nil
 		})
 	flags.IntVar(&o.repeat, "repeat", 100, "How often a single change is measured.")
-	flags.DurationVar(&o.idle, "idle", 5*time.Minute, "How long a cluster is watched in which nothing happens.")
+	flags.DurationVar(&o.idle, "idle", 5*time.Minute, "How long the idle phase lasts.")
 	flags.StringVar(&o.json, "json", "", "A file to write all measurements to.")
 	flags.BoolVar(&o.keep, "keep", false, "Keep the folder with the logs of the control plane.")
 	flags.StringVar(&o.peer, "peer", "",
@@ -75,40 +78,45 @@ func parseOptions(arguments []string) (options, error) {
 	return o, nil
 }
 
-func phaseNames() string {
+func phaseNames() []string {
 	var names []string
 	for _, p := range phases {
 		names = append(names, p.name)
 	}
-	return strings.Join(names, ", ")
+	return names
 }
 
 func main() {
 	if isBareWebhook() {
 		return
 	}
-	o, err := parseOptions(os.Args[1:])
-	if errors.Is(err, flag.ErrHelp) {
-		return
-	}
-	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer cancel()
-	if err == nil {
-		_, err = measure(ctx, o, os.Stderr, os.Stdout)
-	}
-	if err != nil {
+	if err := run(); err != nil && !errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
 }
 
-// measure runs the benchmark. Progress goes to one writer, the table to the other. What was measured before a failure is
-// reported, too.
+func run() error {
+	o, err := parseOptions(os.Args[1:])
+	if err != nil {
+		return err
+	}
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer cancel()
+	_, err = measure(ctx, o, os.Stderr, os.Stdout)
+	return err
+}
+
+// measure runs the benchmark. If a phase fails, the table still shows the earlier measurements.
 func measure(ctx context.Context, o options, progress, table io.Writer) (report *Report, err error) {
+	version, err := exec.CommandContext(ctx, o.manager, "--version").Output()
+	if err != nil {
+		return nil, fmt.Errorf("run the manager: %w", err)
+	}
 	ctrllog.SetLogger(logr.Discard())
 	shape := scaled(o.scale)
 	shape.ReleaseBytes = o.release
-	b := &bench{options: o, shape: shape, out: progress, report: newReport(shape, version(ctx, o))}
+	b := &bench{options: o, shape: shape, out: progress, report: newReport(shape, strings.TrimSpace(string(version)))}
 	defer func() { err = errors.Join(err, b.stop(context.WithoutCancel(ctx))) }()
 	if err := b.start(ctx); err != nil {
 		return nil, err
@@ -119,13 +127,4 @@ func measure(ctx context.Context, o options, progress, table io.Writer) (report 
 		err = errors.Join(err, b.report.write(o.json))
 	}
 	return b.report, err
-}
-
-// version of the manager that is measured.
-func version(ctx context.Context, o options) string {
-	output, err := exec.CommandContext(ctx, o.manager, "--version").Output()
-	if err != nil {
-		return "of an unknown version"
-	}
-	return strings.TrimSpace(string(output))
 }

@@ -18,8 +18,8 @@ func (o options) peerName() string {
 	return filepath.Base(program)
 }
 
-// peers measures another tool in place of KICK: a program that is given a kubeconfig, and changes the Pod templates of the consumers
-// of what has changed. So the two are compared on the same machine, in the same cluster and in the same minutes.
+// peers measures another tool in place of KICK, on the same machine and cluster. The tool gets a kubeconfig and has to change the Pod
+// templates of a changed source's consumers.
 func (b *bench) peers(ctx context.Context) (err error) {
 	if b.options.peer == "" {
 		return errors.New("-peer is not set: it names the program to compare KICK with, and its arguments")
@@ -29,7 +29,7 @@ func (b *bench) peers(ctx context.Context) (err error) {
 	}
 	log, err := os.Create(filepath.Join(b.bed.Dir(), "peer.log"))
 	if err != nil {
-		return fmt.Errorf("keep what the peer says: %w", err)
+		return fmt.Errorf("create the peer's log: %w", err)
 	}
 	defer log.Close()
 	began := time.Now()
@@ -50,7 +50,7 @@ func (b *bench) peers(ctx context.Context) (err error) {
 		return err
 	}
 	name := b.options.peerName()
-	b.report.note(seconds(time.Since(began)), name, "start → first restart", "s")
+	b.report.add(name, "start → first restart", time.Since(began).Seconds(), "s")
 	if err := b.measureOther(ctx, name); err != nil {
 		return err
 	}
@@ -58,16 +58,16 @@ func (b *bench) peers(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	b.report.note(mebibytes(usage.PeakRSS), name, "peak RSS", "MiB")
+	b.report.add(name, "peak RSS", mebibytes(usage.PeakRSS), "MiB")
 	return nil
 }
 
-// awake changes a Secret until that restarts its consumer: a program without memory acts only on what it sees happen.
+// awake changes a Secret until the peer restarts its consumer. A stateless tool misses changes made before its watches start.
 func (b *bench) awake(ctx context.Context) error {
 	first := b.apps(b.options.repeat, 1)
 	before := b.sight.stampsOf(first)
-	return b.poll(ctx, time.Second, "the peer to act", func() (bool, error) {
-		if _, restarted := b.sight.stamped(before); restarted {
+	return poll(ctx, time.Second, "the peer to act", func() (bool, error) {
+		if len(b.sight.latencies(before, time.Now())) > 0 {
 			return b.sight.rolledOut(first) == 1, nil
 		}
 		_, err := b.change(ctx, first...)

@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// phase is one experiment. Phases run in the order of the list; each leaves the cluster calm.
+// phase is one step of the benchmark. Phases run in the order of the list, and each leaves the cluster idle.
 type phase struct {
 	name string
 	// optional phases run only when they are asked for by name.
@@ -21,7 +21,6 @@ type phase struct {
 
 var phases = []phase{
 	{name: "adoption", run: (*bench).adoption},
-	{name: "yardstick", run: (*bench).yardstick},
 	{name: "restart", run: (*bench).restart},
 	{name: "standby", run: (*bench).standby},
 	{name: "change", run: (*bench).oneChange},
@@ -34,13 +33,14 @@ var phases = []phase{
 	{name: "idle", run: (*bench).idle},
 	{name: "bytes", optional: true, run: (*bench).bytes},
 	{name: "big-secret", optional: true, run: (*bench).bigSecret},
-	// The last, since KICK does not run any more then.
+	// This phase changes the settings for good.
+	{name: "defaults", run: (*bench).defaults},
+	// These phases stop KICK for good.
 	{name: "reference", run: (*bench).comparison},
 	{name: "peer", optional: true, run: (*bench).peers},
 }
 
-// run goes through the phases that were asked for. Adoption always comes before the others: nothing of KICK can be measured
-// before it.
+// run runs the chosen phases. Adoption always runs, because the other phases depend on it.
 func (b *bench) run(ctx context.Context) error {
 	for _, p := range phases {
 		chosen := slices.Contains(b.options.phases, p.name) || (len(b.options.phases) == 0 && !p.optional)
@@ -51,7 +51,7 @@ func (b *bench) run(ctx context.Context) error {
 		if err := p.run(b, ctx); err != nil {
 			return fmt.Errorf("phase %s: %w", p.name, err)
 		}
-		if p.name == "reference" || p.name == "peer" {
+		if b.replaced {
 			fmt.Fprintf(b.out, "%-10s took %s\n", p.name, time.Since(began).Round(time.Second))
 			continue
 		}
@@ -66,29 +66,9 @@ func (b *bench) run(ctx context.Context) error {
 	return nil
 }
 
-// settled waits until the requests of the workloads have reached one of the phases, and KICK has nothing to do.
+// settled waits until each workload's request has reached one of the phases.
 func (b *bench) settled(ctx context.Context, keys []client.ObjectKey, phases ...v1alpha1.Phase) error {
-	return b.poll(ctx, 20*time.Millisecond, fmt.Sprintf("%d requests to be settled", len(keys)), func() (bool, error) {
+	return poll(ctx, 20*time.Millisecond, fmt.Sprintf("%d requests to be settled", len(keys)), func() (bool, error) {
 		return b.sight.in(keys, phases...) == len(keys), nil
 	})
-}
-
-// stamped waits until every workload has a new stamp and returns when each was seen.
-func (b *bench) stamped(ctx context.Context, before map[client.ObjectKey]stamp) (map[client.ObjectKey]time.Time, error) {
-	var at map[client.ObjectKey]time.Time
-	err := b.poll(ctx, 5*time.Millisecond, fmt.Sprintf("%d stamps", len(before)), func() (bool, error) {
-		var all bool
-		at, all = b.sight.stamped(before)
-		return all, nil
-	})
-	return at, err
-}
-
-// since turns the times of stamps into latencies.
-func since(began time.Time, at map[client.ObjectKey]time.Time) []time.Duration {
-	var latencies []time.Duration
-	for _, seen := range at {
-		latencies = append(latencies, seen.Sub(began))
-	}
-	return latencies
 }

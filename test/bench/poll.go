@@ -4,51 +4,37 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/util/workqueue"
 )
 
 // patience ends a phase that hangs.
 const patience = 20 * time.Minute
 
-// poll asks until the answer is yes.
-func (b *bench) poll(ctx context.Context, interval time.Duration, what string, done func() (bool, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
-	for {
-		ok, err := done()
-		if err != nil {
-			return fmt.Errorf("wait for %s: %w", what, err)
-		}
-		if ok {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for %s: %w", what, ctx.Err())
-		case <-ticker.C:
-		}
+// poll waits until done reports true.
+func poll(ctx context.Context, interval time.Duration, what string, done func() (bool, error)) error {
+	err := wait.PollUntilContextTimeout(ctx, interval, patience, true, func(context.Context) (bool, error) { return done() })
+	if err != nil {
+		return fmt.Errorf("wait for %s: %w", what, errors.Join(err, context.Cause(ctx)))
+	}
+	return nil
+}
+
+// sleep waits for a duration, unless the context ends first.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
 	}
 }
 
-// parallel runs a step for each of n indices, so many at a time.
-func parallel(n, workers int, step func(index int) error) error {
-	var all sync.WaitGroup
-	indices := make(chan int)
+// parallel runs a step for each of n indices, up to loaders at a time.
+func parallel(ctx context.Context, n int, step func(index int) error) error {
 	faults := make([]error, n)
-	for range min(workers, n) {
-		all.Go(func() {
-			for i := range indices {
-				faults[i] = step(i)
-			}
-		})
-	}
-	for i := range n {
-		indices <- i
-	}
-	close(indices)
-	all.Wait()
-	return errors.Join(faults...)
+	workqueue.ParallelizeUntil(ctx, loaders, n, func(i int) { faults[i] = step(i) })
+	return errors.Join(append(faults, ctx.Err())...)
 }

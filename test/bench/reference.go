@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -14,34 +13,26 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// referenceAnnotation is what the reference writes to Pod templates. It is not restartedAt, which KICK's webhook guards.
+// referenceAnnotation is the reference's stamp. KICK's webhook guards restartedAt, so the reference uses another key.
 const referenceAnnotation = "bench.kick.dev/changed-to"
 
-// reference is the least a tool can do that restarts workloads: it remembers nothing, asks for no permission and compares
-// nothing. When a watch shows that a source has changed, it reads the source and patches the template of each consumer.
-// Its times, taken on the same machine and cluster, are what those of KICK are to be compared with.
+// reference is a minimal client that restarts workloads, with no state and no gates. When a source changes, it reads the source and
+// patches each consumer's template. Its times show the speed of the machine.
 type reference struct {
 	bench *bench
 	ctx   context.Context
 	jobs  chan job
-	// namesakes are the workloads, each of which has the name of its own sources.
+	// namesakes holds the workloads. Each has the same name as its own sources.
 	namesakes map[client.ObjectKey]bool
-	// failed is the first fault.
+	// failed ends the measurement with an error.
 	failed func(error)
 }
 
-// job is a source with a consumer of it.
+// job is a source and one of its consumers.
 type job struct {
 	source   client.Object
 	consumer client.ObjectKey
 }
-
-// From change to stamp the quickest tool took this long on the machine on which the targets of time were set. It makes two requests
-// for each change, as the reference does.
-const (
-	quickestP50 = 8 * time.Millisecond
-	quickestP99 = 19 * time.Millisecond
-)
 
 // comparison measures the reference in place of KICK, which it stops.
 func (b *bench) comparison(ctx context.Context) error {
@@ -49,7 +40,6 @@ func (b *bench) comparison(ctx context.Context) error {
 		return err
 	}
 	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
 	var workers sync.WaitGroup
 	r := &reference{bench: b, ctx: ctx, jobs: make(chan job, b.shape.Workloads()), failed: stop, namesakes: map[client.ObjectKey]bool{}}
 	for _, key := range b.everyWorkload() {
@@ -68,6 +58,31 @@ func (b *bench) comparison(ctx context.Context) error {
 	}
 	if changes, measured := b.report.Others["reference"]["change"]; measured {
 		b.report.keepPace(changes)
+	}
+	return nil
+}
+
+// measureOther repeats KICK's experiments with another tool in its place, and compares the two.
+func (b *bench) measureOther(ctx context.Context, tool string) error {
+	b.replaced = true
+	b.report.Others[tool] = map[string]Latencies{}
+	for _, e := range []struct {
+		name string
+		run  experiment
+	}{{"change", b.restartSingly}, {"fan-out", b.restartSharers}, {"burst", b.restartBurst}} {
+		kick, measured := b.report.Stamps[e.name]
+		if !measured {
+			continue
+		}
+		latencies, err := e.run(ctx)
+		if err != nil {
+			return fmt.Errorf("%s of %s: %w", e.name, tool, err)
+		}
+		name, other := tool+", "+e.name, latenciesOf(latencies)
+		b.report.Others[tool][e.name] = other
+		b.report.addLatencies(name, other)
+		b.report.add(name, "KICK against it, p50", float64(kick.P50)/float64(other.P50), "times")
+		b.report.add(name, "KICK against it, p99", float64(kick.P99)/float64(other.P99), "times")
 	}
 	return nil
 }
@@ -137,10 +152,6 @@ func (r *reference) restart(next job) error {
 		return fmt.Errorf("read the source: %w", err)
 	}
 	consumer := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: next.consumer.Namespace, Name: next.consumer.Name}}
-	patch := fmt.Appendf(nil, `{"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`,
+	return r.bench.patch(r.ctx, consumer, `{"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`,
 		referenceAnnotation, source.GetResourceVersion())
-	if err := r.bench.k8s.Patch(r.ctx, consumer, client.RawPatch("application/merge-patch+json", patch)); err != nil {
-		return fmt.Errorf("restart the consumer: %w", err)
-	}
-	return nil
 }

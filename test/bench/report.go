@@ -14,11 +14,11 @@ type Report struct {
 	Shape   Shape                `json:"shape"`
 	Version string               `json:"version"`
 	Began   time.Time            `json:"began"`
-	Rows    []Row                `json:"rows"`
+	Rows    []*Row               `json:"rows"`
 	Traffic map[string]Traffic   `json:"traffic"`
 	Usage   map[string]Usage     `json:"usage"`
 	Stamps  map[string]Latencies `json:"stamps,omitempty"`
-	// Others has the latencies of what was measured in place of KICK, by name and phase.
+	// Others holds the latencies of other tools, by tool and phase.
 	Others map[string]map[string]Latencies `json:"others,omitempty"`
 }
 
@@ -35,30 +35,30 @@ type Row struct {
 	Phase   string `json:"phase"`
 	Measure string `json:"measure"`
 	Unit    string `json:"unit"`
-	// Limit is the most that is good enough; nil where there is no target.
+	// Limit is the target, or nil if the row has none.
 	Limit *float64 `json:"limit,omitempty"`
-	// Pace is what a limit of time goes by on other machines than the one it was set on, empty for all other limits.
+	// Pace scales a target of time on slower machines. It is empty for other targets.
 	Pace Pace `json:"pace,omitempty"`
-	// LimitHere is a limit of time on this machine, nil where the reference did not run.
+	// LimitHere is the target of time on this machine, or nil if the reference did not run.
 	LimitHere *float64 `json:"limitHere,omitempty"`
 	Measured  float64  `json:"measured"`
 }
 
-// Met tells whether the target is met, true where there is none.
-func (r Row) Met() bool {
+// Met reports whether the row meets its target. A row without a target does.
+func (r *Row) Met() bool {
 	if r.LimitHere != nil {
 		return r.Measured <= *r.LimitHere
 	}
 	return r.Limit == nil || r.Measured <= *r.Limit
 }
 
-// Pace names a time of the reference that others grow with when a machine is slower.
+// Pace names the reference's latency that scales a target.
 type Pace string
 
 const (
 	// PaceTypical is the median from change to stamp.
 	PaceTypical Pace = "p50"
-	// PaceTail is what one change in a hundred takes.
+	// PaceTail is the 99th percentile from change to stamp.
 	PaceTail Pace = "p99"
 )
 
@@ -69,65 +69,43 @@ func newReport(shape Shape, version string) *Report {
 	}
 }
 
-// atMost adds a measurement with a target.
-func (r *Report) atMost(limit, measured float64, phase, measure, unit string) {
-	r.Rows = append(r.Rows, Row{Phase: phase, Measure: measure, Unit: unit, Limit: &limit, Measured: measured})
+// add adds a measurement and returns its row, so that the caller can set a target.
+func (r *Report) add(phase, measure string, measured float64, unit string) *Row {
+	row := &Row{Phase: phase, Measure: measure, Unit: unit, Measured: measured}
+	r.Rows = append(r.Rows, row)
+	return row
 }
 
-// within adds a time with a target, which goes by a pace of the machine.
-func (r *Report) within(limit, measured float64, phase, measure, unit string, pace Pace) {
-	r.Rows = append(r.Rows, Row{Phase: phase, Measure: measure, Unit: unit, Limit: &limit, Pace: pace, Measured: measured})
+// addLatencies adds the times from change to stamp, without targets.
+func (r *Report) addLatencies(phase string, latencies Latencies) {
+	r.add(phase, "change → stamp, p50", milliseconds(latencies.P50), "ms")
+	r.add(phase, "change → stamp, p99", milliseconds(latencies.P99), "ms")
+	r.add(phase, "last stamp", latencies.Max.Seconds(), "s")
 }
 
-// keepPace sets the limits of time for this machine. They were set together with the time that the quickest of other tools took from
-// change to stamp, so each allows a number of times that; here the reference takes the place of that tool.
+// atMost sets a target that holds on every machine.
+func (r *Row) atMost(limit float64) { r.Limit = &limit }
+
+// within sets a target of time, which grows on a slower machine.
+func (r *Row) within(limit float64, pace Pace) { r.Limit, r.Pace = &limit, pace }
+
+// keepPace raises the targets of time by the factor by which the reference is slower than the quickest tool on the budget's machine.
 func (r *Report) keepPace(reference Latencies) {
 	slower := map[Pace]float64{
 		PaceTypical: float64(reference.P50) / float64(quickestP50),
 		PaceTail:    float64(reference.P99) / float64(quickestP99),
 	}
-	for i := range r.Rows {
-		if row := &r.Rows[i]; row.Pace != "" {
-			row.LimitHere = new(*row.Limit * slower[row.Pace])
+	for _, row := range r.Rows {
+		if row.Pace != "" {
+			row.LimitHere = new(*row.Limit * max(1, slower[row.Pace]))
 		}
 	}
-}
-
-// note adds a measurement without a target.
-func (r *Report) note(measured float64, phase, measure, unit string) {
-	r.Rows = append(r.Rows, Row{Phase: phase, Measure: measure, Unit: unit, Measured: measured})
 }
 
 func latenciesOf(values []time.Duration) Latencies {
 	return Latencies{
 		P50: percentile(values, 50), P90: percentile(values, 90), P99: percentile(values, 99), Max: percentile(values, 100),
 	}
-}
-
-// other keeps the latencies of what was measured in place of KICK.
-func (r *Report) other(name, phase string, values []time.Duration) {
-	if r.Others[name] == nil {
-		r.Others[name] = map[string]Latencies{}
-	}
-	latencies := latenciesOf(values)
-	r.Others[name][phase] = latencies
-	r.note(milliseconds(latencies.P50), name+", "+phase, "change → stamp, p50", "ms")
-	r.note(milliseconds(latencies.P99), name+", "+phase, "change → stamp, p99", "ms")
-	r.note(seconds(latencies.Max), name+", "+phase, "last stamp", "s")
-}
-
-// against adds how many times as long as another KICK took in a phase, if both were measured.
-func (r *Report) against(name, phase, measure string, of func(Latencies) time.Duration) {
-	if measured, ok := r.Stamps[phase]; ok {
-		ratio := float64(of(measured)) / float64(of(r.Others[name][phase]))
-		r.note(ratio, "KICK against "+name, phase+", "+measure, "times")
-	}
-}
-
-// stamps keeps the percentiles of latencies and returns them.
-func (r *Report) stamps(phase string, values []time.Duration) Latencies {
-	r.Stamps[phase] = latenciesOf(values)
-	return r.Stamps[phase]
 }
 
 // Markdown writes the table.
@@ -172,6 +150,5 @@ func (r *Report) write(path string) error {
 	return nil
 }
 
-func seconds(d time.Duration) float64      { return d.Seconds() }
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 func mebibytes(n int64) float64            { return float64(n) / (1 << 20) }

@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-func TestLimitsOfTimeGoByThePaceOfTheMachine(t *testing.T) {
+func TestTargetsOfTimeGrowOnlyOnASlowerMachine(t *testing.T) {
 	report := newReport(Shape{}, "")
-	report.within(20, 25, "adoption", "until every workload is settled", "s", PaceTypical)
-	report.within(40, 70, "1 change", "p99", "ms", PaceTail)
-	report.atMost(14, 15, "1 change", "requests", "")
+	report.add("adoption", "until every workload is settled", 25, "s").within(20, PaceTypical)
+	report.add("1 change", "p99", 70, "ms").within(40, PaceTail)
+	report.add("1 change", "requests", 15, "").atMost(14)
+	report.add("fan-out", "last stamp", 4, "s").within(5, PaceTypical)
 	met := func(when string, want ...bool) {
 		t.Helper()
 		for i, row := range report.Rows {
@@ -18,9 +19,9 @@ func TestLimitsOfTimeGoByThePaceOfTheMachine(t *testing.T) {
 			}
 		}
 	}
-	met("where nothing tells the pace", false, false, false)
+	met("without the reference", false, false, false, true)
 	report.keepPace(Latencies{P50: 12 * time.Millisecond, P99: 19 * time.Millisecond})
-	met("where the median takes half as long again", true, false, false)
+	met("with a slower median", true, false, false, true)
 	report.keepPace(Latencies{P50: 4 * time.Millisecond, P99: 38 * time.Millisecond})
-	met("where the median takes half the time, and the tail twice", false, true, false)
+	met("with a faster median and a slower tail", false, true, false, true)
 }

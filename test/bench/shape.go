@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// What every namespace of a shape holds, and the sizes of what KICK should not care about.
+// The contents of every namespace. No workload consumes the releases or the other sources.
 const (
 	workloadsPerNamespace = 10
 	releasesPerNamespace  = 10
@@ -31,7 +31,7 @@ const (
 	waitingOfS    = 50
 )
 
-// sharedNamespace holds the workloads that share one ConfigMap, sharedName its name.
+// sharedNamespace holds the workloads that share the ConfigMap sharedName.
 const (
 	sharedNamespace = "bench-shared"
 	sharedName      = "shared"
@@ -39,7 +39,7 @@ const (
 
 // Shape says how big a cluster is, and how much of it changes at a time.
 type Shape struct {
-	// Namespaces with workloadsPerNamespace Deployments each, every one with a Secret and a ConfigMap of its own.
+	// Namespaces counts the namespaces. Each has workloadsPerNamespace Deployments with their own Secret and ConfigMap.
 	Namespaces int `json:"namespaces"`
 	// Sharers are Deployments of one more namespace that consume one and the same ConfigMap.
 	Sharers int `json:"sharers"`
@@ -65,10 +65,10 @@ func scaled(factor float64) Shape {
 	return shape
 }
 
-// Workloads of the shape, all in all.
+// Workloads counts all workloads of the shape.
 func (s Shape) Workloads() int { return s.Namespaces*workloadsPerNamespace + s.Sharers }
 
-// Sources that some workload consumes.
+// Sources counts the consumed sources.
 func (s Shape) Sources() int { return 2*s.Namespaces*workloadsPerNamespace + 1 }
 
 // app names the workload of an index, and its own Secret and ConfigMap. Neighbours in the index are in different
@@ -82,7 +82,7 @@ func (s Shape) app(index int) client.ObjectKey {
 
 func namespaceOf(index int) string { return fmt.Sprintf("bench-%03d", index) }
 
-// namespaces of the shape.
+// namespaces returns the names of all namespaces of the shape.
 func (s Shape) namespaces() []string {
 	names := []string{sharedNamespace}
 	for i := range s.Namespaces {
@@ -91,8 +91,7 @@ func (s Shape) namespaces() []string {
 	return names
 }
 
-// stock is what the shape holds beside workloads: it has to be there before them, as in a cluster that was deployed in
-// order.
+// stock returns the Secrets and ConfigMaps. They have to exist before the workloads, or the workloads would be stale.
 func (s Shape) stock() []client.Object {
 	objects := []client.Object{configMap(sharedNamespace, sharedName, 1)}
 	for n := range s.Namespaces {
@@ -114,7 +113,7 @@ func (s Shape) stock() []client.Object {
 	return objects
 }
 
-// workloads of the shape.
+// workloads returns the Deployments.
 func (s Shape) workloads() []client.Object {
 	var objects []client.Object
 	for i := range s.Namespaces * workloadsPerNamespace {

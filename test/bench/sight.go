@@ -16,25 +16,25 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// sight is what watches of the cluster show.
+// sight holds the state of workloads and requests, as the benchmark's watches show it.
 type sight struct {
 	mu       sync.Mutex
 	complete map[client.ObjectKey]bool
 	stamps   map[client.ObjectKey]stamp
 	phases   map[client.ObjectKey]v1alpha1.Phase
 
-	// incomplete are those of the watched workloads that roll out, most the largest number of them at any update.
+	// incomplete holds the watched workloads that are rolling out. most is its largest size so far.
 	watched, incomplete map[client.ObjectKey]bool
 	most                int
 }
 
-// stamp is a generation of a workload, with the moment a watch showed it first. Nothing but a restart changes workloads here.
+// stamp is a generation of a workload and the time at which the watch first showed it. Only restarts change workloads here.
 type stamp struct {
 	generation int64
 	seen       time.Time
 }
 
-// watchCluster begins to watch. It returns when what is there already has been seen.
+// watchCluster starts the watches and waits for their first lists.
 func watchCluster(ctx context.Context, config *rest.Config) (*sight, error) {
 	s := &sight{
 		complete: map[client.ObjectKey]bool{}, stamps: map[client.ObjectKey]stamp{}, phases: map[client.ObjectKey]v1alpha1.Phase{},
@@ -80,7 +80,7 @@ func (s *sight) deployment(object any) {
 	}
 }
 
-// watchIncomplete begins to count how many of the workloads roll out at the same time, and returns how to learn the most.
+// watchIncomplete starts to count concurrent rollouts of the workloads. The returned function stops counting and returns the maximum.
 func (s *sight) watchIncomplete(keys []client.ObjectKey) func() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -153,15 +153,15 @@ func (s *sight) stampsOf(keys []client.ObjectKey) map[client.ObjectKey]stamp {
 	return stamps
 }
 
-// stamped returns when each workload got another stamp than before; it reports false while some have not.
-func (s *sight) stamped(before map[client.ObjectKey]stamp) (map[client.ObjectKey]time.Time, bool) {
+// latencies returns, for each workload with a new stamp, how long after began the watch showed the stamp.
+func (s *sight) latencies(before map[client.ObjectKey]stamp, began time.Time) []time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	at := make(map[client.ObjectKey]time.Time, len(before))
+	var latencies []time.Duration
 	for key, old := range before {
 		if present := s.stamps[key]; present.generation != old.generation {
-			at[key] = present.seen
+			latencies = append(latencies, present.seen.Sub(began))
 		}
 	}
-	return at, len(at) == len(before)
+	return latencies
 }

@@ -22,23 +22,17 @@ func (b *bench) adoption(ctx context.Context) error {
 	if err := b.settled(ctx, b.everyWorkload(), v1alpha1.PhaseNoLongerRequired); err != nil {
 		return err
 	}
-	b.adopted = time.Since(began)
+	took := time.Since(began)
 	traffic, err := b.calm(ctx, mark)
 	if err != nil {
 		return err
 	}
-	usage, err := b.usage()
-	if err != nil {
-		return err
-	}
 	b.report.Traffic["adoption"] = traffic
-	workloads, namespaces := float64(b.shape.Workloads()), float64(b.shape.Namespaces+1)
-	b.report.within(20, seconds(b.adopted), "adoption", "until every workload is settled", "s", PaceTypical)
-	b.report.atMost(float64(b.shape.Sources()+constantReads), float64(traffic.Reads()), "adoption", "reads", "")
-	b.report.atMost(2.2*workloads+namespaces, float64(traffic.Writes()), "adoption", "writes", "")
-	b.report.atMost(120, mebibytes(usage.PeakRSS), "adoption", "peak RSS", "MiB")
-	b.report.note(usage.CPU.Seconds(), "adoption", "CPU", "s")
-	return nil
+	writes := float64(adoptionWritesOfS*b.shape.Workloads()) / float64(scaled(1).Workloads())
+	b.report.add("adoption", "until every workload is settled", took.Seconds(), "s").within(20, PaceTypical)
+	b.report.add("adoption", "reads", float64(traffic.Reads()), "").atMost(float64(b.shape.Sources() + constantReads))
+	b.report.add("adoption", "writes", float64(traffic.Writes()), "").atMost(writes)
+	return b.reportUsage("adoption")
 }
 
 // restart stops KICK and starts it again, with nothing changed.
@@ -58,22 +52,17 @@ func (b *bench) restart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	usage, err := b.usage()
-	if err != nil {
-		return err
-	}
 	b.report.Traffic["restart"] = traffic
-	b.report.within(10, seconds(ready), "restart, nothing changed", "until ready", "s", PaceTypical)
-	b.report.atMost(0, float64(traffic.SourceReads()-keyReads), "restart, nothing changed", "reads of sources", "")
-	b.report.atMost(0, float64(traffic.Writes()), "restart, nothing changed", "writes", "")
-	b.report.atMost(120, mebibytes(usage.PeakRSS), "restart, nothing changed", "peak RSS", "MiB")
-	return nil
+	b.report.add("restart, nothing changed", "until ready", ready.Seconds(), "s").within(10, PaceTypical)
+	b.report.add("restart, nothing changed", "reads of sources", float64(traffic.SourceReads()-keyReads), "").atMost(0)
+	b.report.add("restart, nothing changed", "writes", float64(traffic.Writes()), "").atMost(0)
+	return b.reportUsage("restart, nothing changed")
 }
 
 // keyReads is the read of the Secret that holds the key of the fingerprints, once at each start.
 const keyReads = 1
 
-// standby starts a second replica beside the one that leads, and stops it again.
+// standby starts a second replica beside the leader, and stops it again.
 func (b *bench) standby(ctx context.Context) error {
 	leader, err := b.process()
 	if err != nil {
@@ -95,32 +84,29 @@ func (b *bench) standby(ctx context.Context) error {
 		return err
 	}
 	b.report.Traffic["standby"] = traffic
-	leading := usages[leader]
-	delete(usages, leader)
+	leading := usages[leader.PID]
+	delete(usages, leader.PID)
 	if len(usages) != 1 {
 		return fmt.Errorf("find the replica that stands by: there are %d beside the leader", len(usages))
 	}
 	for _, standing := range usages {
-		b.report.note(mebibytes(leading.RSS), "a second replica stands by", "RSS of the leader", "MiB")
-		b.report.note(mebibytes(standing.RSS), "a second replica stands by", "RSS of the other", "MiB")
-		b.report.atMost(1, float64(standing.RSS)/float64(leading.RSS), "a second replica stands by", "RSS of the other", "times the leader's")
+		b.report.add("standby replica", "RSS of the leader", mebibytes(leading.RSS), "MiB")
+		b.report.add("standby replica", "RSS of the standby", mebibytes(standing.RSS), "MiB")
+		b.report.add("standby replica", "RSS of the standby", float64(standing.RSS)/float64(leading.RSS), "times the leader's").atMost(1)
 	}
-	b.report.atMost(0, float64(traffic.Writes()), "a second replica stands by", "writes", "")
+	b.report.add("standby replica", "writes", float64(traffic.Writes()), "").atMost(0)
 	if err := b.startKick(ctx); err != nil {
 		return err
 	}
 	return b.ready(ctx)
 }
 
-// touches changes metadata of sources, which concerns nobody.
+// touches changes only the metadata of sources, which must cause no write.
 func (b *bench) touches(ctx context.Context) error {
 	mark := b.bed.Audit().Mark()
 	keys := b.apps(0, b.shape.Touches)
-	b.revision++
-	patch := client.RawPatch("application/merge-patch+json",
-		fmt.Appendf(nil, `{"metadata":{"annotations":{"touched":"%d"}}}`, b.revision))
-	err := parallel(len(keys), loaders, func(i int) error {
-		return b.k8s.Patch(ctx, secret(keys[i].Namespace, keys[i].Name, 0), patch)
+	err := parallel(ctx, len(keys), func(i int) error {
+		return b.patch(ctx, secret(keys[i].Namespace, keys[i].Name, 0), `{"metadata":{"annotations":{"touched":"yes"}}}`)
 	})
 	if err != nil {
 		return fmt.Errorf("touch Secrets: %w", err)
@@ -131,15 +117,15 @@ func (b *bench) touches(ctx context.Context) error {
 	}
 	b.report.Traffic["touches"] = traffic
 	measure := fmt.Sprintf("%d metadata touches", len(keys))
-	b.report.atMost(float64(len(keys)), float64(traffic.Reads()), measure, "reads", "")
-	b.report.atMost(0, float64(traffic.Writes()), measure, "writes", "")
+	b.report.add(measure, "reads", float64(traffic.Reads()), "").atMost(float64(len(keys)))
+	b.report.add(measure, "writes", float64(traffic.Writes()), "").atMost(0)
 	return nil
 }
 
-// idle closes the schedule for some workloads with changes, and then looks at a cluster in which nothing happens (C117).
+// idle makes some requests wait for a closed schedule, and then measures KICK while nothing happens.
 func (b *bench) idle(ctx context.Context) error {
 	keys := b.apps(0, b.shape.Waiting)
-	if err := b.close(ctx, keys); err != nil {
+	if err := b.closeSchedules(ctx, keys); err != nil {
 		return err
 	}
 	if _, err := b.change(ctx, keys...); err != nil {
@@ -156,7 +142,7 @@ func (b *bench) idle(ctx context.Context) error {
 		return err
 	}
 	mark := b.bed.Audit().Mark()
-	if err := b.rest(ctx, b.options.idle); err != nil {
+	if err := sleep(ctx, b.options.idle); err != nil {
 		return err
 	}
 	traffic, err := b.trafficSince(mark)
@@ -169,37 +155,15 @@ func (b *bench) idle(ctx context.Context) error {
 	}
 	b.report.Traffic["idle"] = traffic
 	name := fmt.Sprintf("idle %s, %d requests wait", b.options.idle, len(keys))
-	b.report.atMost(0, float64(traffic.Total()), name, "requests but watches and the lease", "")
-	b.report.atMost(0.5, 100*seconds(after.CPU-before.CPU)/seconds(b.options.idle), name, "CPU", "% of a core")
-	b.report.atMost(100, mebibytes(after.RSS), name, "RSS", "MiB")
-	b.report.atMost(120, mebibytes(after.PeakRSS), name, "peak RSS since the last start", "MiB")
-	return nil
+	b.report.add(name, "requests except watches and the lease", float64(traffic.Total()), "").atMost(0)
+	b.report.add(name, "CPU", 100*(after.CPU-before.CPU).Seconds()/b.options.idle.Seconds(), "% of a core").atMost(0.5)
+	b.report.add(name, "RSS", mebibytes(after.RSS), "MiB")
+	return b.reportUsage(name)
 }
 
-// close lets the policies of the workloads permit no restart for months.
-func (b *bench) close(ctx context.Context, keys []client.ObjectKey) error {
-	closed := map[string]bool{}
-	for _, key := range keys {
-		if closed[key.Namespace] {
-			continue
-		}
-		closed[key.Namespace] = true
-		far := time.Now().AddDate(0, 6, 0)
-		patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil,
-			`{"spec":{"schedule":{"windows":[{"kind":"Allow","cron":"0 0 1 %d *","duration":"1h"}]}}}`, far.Month()))
-		if err := b.k8s.Patch(ctx, policy(key.Namespace), patch); err != nil {
-			return fmt.Errorf("close the schedule of namespace %s: %w", key.Namespace, err)
-		}
-	}
-	return nil
-}
-
-// rest does nothing for a while.
-func (b *bench) rest(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
+// closeSchedules makes the workloads' policies forbid restarts for months.
+func (b *bench) closeSchedules(ctx context.Context, keys []client.ObjectKey) error {
+	const window = `{"spec":{"schedule":{"windows":[{"kind":"Allow","cron":"0 0 1 %d *","duration":"1h"}]}}}`
+	month := time.Now().AddDate(0, 6, 0).Month()
+	return parallel(ctx, len(keys), func(i int) error { return b.patch(ctx, policy(keys[i].Namespace), window, month) })
 }

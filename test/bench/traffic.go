@@ -16,12 +16,11 @@ const (
 	kickUser      = "system:serviceaccount:" + kickNamespace + ":kick"
 )
 
-// stillness is how long no request of KICK is seen before its work counts as done. It is longer than any delay by which KICK
-// gathers writes.
+// stillness is how long KICK has to send no request before its work counts as done. It exceeds every delay that batches writes.
 const stillness = 3 * time.Second
 
-// Traffic counts what KICK asked of the API server, by verb and resource. Watches, the lease with its events, and what is
-// asked for callers of the metrics endpoint are left out: they do not depend on what happens in the cluster.
+// Traffic counts KICK's requests by verb and resource. It leaves out watches, the Lease with its events, and reviews for the metrics
+// endpoint, because changes in the cluster do not cause them.
 type Traffic map[string]int
 
 // trafficSince counts since a mark.
@@ -62,15 +61,15 @@ func nameOf(event testbed.AuditEvent) string {
 	return name
 }
 
-// Total number of requests.
+// Total counts reads and writes.
 func (t Traffic) Total() int { return t.Reads() + t.Writes() }
 
-// Reads are requests that change nothing, but for the discovery of what the API server serves.
+// Reads counts gets and lists, except discovery.
 func (t Traffic) Reads() int {
 	return t.sum(func(verb, resource string) bool { return reads(verb) && resource != "discovery" })
 }
 
-// Writes are all others.
+// Writes counts the requests that are neither gets nor lists.
 func (t Traffic) Writes() int { return t.sum(func(verb, _ string) bool { return !reads(verb) }) }
 
 // SourceReads are reads of the content of single Secrets and ConfigMaps.
@@ -109,11 +108,11 @@ func (t Traffic) String() string {
 
 func reads(verb string) bool { return verb == "get" || verb == "list" }
 
-// calm waits until KICK has asked nothing for a while and returns the traffic since the mark.
+// calm waits until KICK has stopped sending requests, and returns the traffic since the mark.
 func (b *bench) calm(ctx context.Context, mark testbed.AuditMark) (Traffic, error) {
 	var traffic Traffic
 	last, since := -1, time.Now()
-	err := b.poll(ctx, stillness/10, "KICK to have nothing to do", func() (bool, error) {
+	err := poll(ctx, stillness/10, "KICK to have nothing to do", func() (bool, error) {
 		var err error
 		if traffic, err = b.trafficSince(mark); err != nil {
 			return false, err

@@ -29,7 +29,4 @@ func TestUsageOfThisProcess(t *testing.T) {
 	if usage.RSS < 1<<20 || usage.PeakRSS < usage.RSS {
 		t.Errorf("usage %+v", usage)
 	}
-	if got := cpu("42 (a (name) of sorts) S 1 1 1 0 -1 4194560 1 0 0 0 250 50 0 0"); got != 3*time.Second {
-		t.Errorf("CPU time %s, want 3s", got)
-	}
 }

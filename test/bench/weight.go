@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// bytes doubles the size of the Secrets that nobody consumes, and compares the memory of a KICK that starts on them (C112).
+// bytes doubles the size of unconsumed Secrets and compares KICK's memory after a start.
 func (b *bench) bytes(ctx context.Context) error {
 	before, err := b.afresh(ctx)
 	if err != nil {
@@ -23,10 +23,9 @@ func (b *bench) bytes(ctx context.Context) error {
 			releases = append(releases, held)
 		}
 	}
-	patch := client.RawPatch("application/merge-patch+json",
-		fmt.Appendf(nil, `{"data":{"more":%q}}`, base64.StdEncoding.EncodeToString(make([]byte, b.shape.ReleaseBytes))))
+	more := base64.StdEncoding.EncodeToString(make([]byte, b.shape.ReleaseBytes))
 	mark := b.bed.Audit().Mark()
-	if err := parallel(len(releases), loaders, func(i int) error { return b.k8s.Patch(ctx, releases[i], patch) }); err != nil {
+	if err := parallel(ctx, len(releases), func(i int) error { return b.patch(ctx, releases[i], `{"data":{"more":%q}}`, more) }); err != nil {
 		return fmt.Errorf("double the release records: %w", err)
 	}
 	traffic, err := b.calm(ctx, mark)
@@ -39,16 +38,16 @@ func (b *bench) bytes(ctx context.Context) error {
 	}
 	b.report.Traffic["bytes"] = traffic
 	name := fmt.Sprintf("%d release records doubled", len(releases))
-	b.report.atMost(0, float64(traffic.Total()), name, "requests", "")
-	b.report.atMost(5, growth(before.RSS, after.RSS), name, growthAfterStart, "%")
-	b.report.atMost(5, growth(before.PeakRSS, after.PeakRSS), name, "growth of peak RSS at a start", "%")
+	b.report.add(name, "requests", float64(traffic.Total()), "").atMost(0)
+	b.report.add(name, growthAfterStart, growth(before.RSS, after.RSS), "%").atMost(5)
+	b.report.add(name, "growth of peak RSS at a start", growth(before.PeakRSS, after.PeakRSS), "%").atMost(5)
 	return nil
 }
 
-// growthAfterStart is the measure of whether memory depends on the size of what nobody consumes.
+// growthAfterStart names the row that shows whether memory depends on the size of unconsumed sources.
 const growthAfterStart = "growth of RSS after a start"
 
-// afresh starts KICK anew and returns its usage once it has nothing to do.
+// afresh restarts KICK and returns its usage once it is idle.
 func (b *bench) afresh(ctx context.Context) (Usage, error) {
 	if err := b.stopKick(ctx); err != nil {
 		return Usage{}, err
@@ -66,12 +65,12 @@ func (b *bench) afresh(ctx context.Context) (Usage, error) {
 	return b.usage()
 }
 
-// growth in percent.
+// growth returns the increase in percent.
 func growth(from, to int64) float64 { return 100 * float64(to-from) / float64(from) }
 
 // bigSecret changes a consumed Secret of 1 MiB every second.
 func (b *bench) bigSecret(ctx context.Context) error {
-	const size = 1000 << 10 // What base64 and the object around it leave of 1.5 MiB.
+	const size = 1000 << 10 // Just under the size limit of a Secret.
 	key := b.apps(0, 1)[0]
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
@@ -79,8 +78,7 @@ func (b *bench) bigSecret(ctx context.Context) error {
 	rounds := max(int(b.options.idle/time.Second), 2)
 	for round := range rounds {
 		content := base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{byte(round)}, size))
-		patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"data":{"value":%q}}`, content))
-		if err := b.k8s.Patch(ctx, secret(key.Namespace, key.Name, 0), patch); err != nil {
+		if err := b.patch(ctx, secret(key.Namespace, key.Name, 0), `{"data":{"value":%q}}`, content); err != nil {
 			return fmt.Errorf("change the big Secret: %w", err)
 		}
 		if round == rounds/2 {
@@ -96,7 +94,7 @@ func (b *bench) bigSecret(ctx context.Context) error {
 		return err
 	}
 	name := fmt.Sprintf("a Secret of 1 MiB changed %d times", rounds)
-	b.report.atMost(5, growth(warm.RSS, after.RSS), name, "growth of RSS in the second half", "%")
+	b.report.add(name, "growth of RSS in the second half", growth(warm.RSS, after.RSS), "%").atMost(5)
 	_, err = b.calm(ctx, b.bed.Audit().Mark())
 	return err
 }

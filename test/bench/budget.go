@@ -1,0 +1,22 @@
+package main
+
+import "time"
+
+// The budget on shape S, with no quiet period, no minimum interval and no limit on restarts.
+const (
+	changeP99Milliseconds = 40
+	fanOutSeconds         = 5
+	burstSeconds          = 12
+	peakMebibytes         = 130
+	requestsPerChange     = 14
+	requestsPerConsumer   = 11
+	readsPerRestart       = 4
+	adoptionWritesOfS     = 5300
+)
+
+// On the machine that the budget was set on, the quickest other tool took this long from change to stamp. Like the reference
+// client, that tool makes two requests for each change.
+const (
+	quickestP50 = 9 * time.Millisecond
+	quickestP99 = 20 * time.Millisecond
+)

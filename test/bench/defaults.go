@@ -1,0 +1,99 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// stagger is the time between single changes whose quiet periods overlap. It does not divide the default quiet period, so one
+// workload's stamp does not coincide with another's change.
+const stagger = 270 * time.Millisecond
+
+// defaults repeats the three experiments with the default quiet period, minimum interval and limit on restarts. These settings
+// delay restarts on purpose, so the times have no targets.
+func (b *bench) defaults(ctx context.Context) error {
+	if err := b.useDefaults(ctx); err != nil {
+		return err
+	}
+	for _, e := range []struct {
+		name, title string
+		keys        []client.ObjectKey
+		run         experiment
+	}{
+		{"change", "1 change, 1 consumer (%d times)", b.staggered(), b.restartStaggered},
+		{"fan-out", "1 change, %d consumers", b.sharers(), b.restartSharers},
+		{"burst", "%d sources changed at once", b.apps(0, b.shape.Burst), b.restartBurst},
+	} {
+		if err := b.awaitInterval(ctx, e.keys); err != nil {
+			return err
+		}
+		got, err := b.record(ctx, "defaults/"+e.name, e.run)
+		if err != nil {
+			return err
+		}
+		name := "defaults: " + fmt.Sprintf(e.title, len(e.keys))
+		b.report.addLatencies(name, got.Latencies)
+		b.report.add(name, "requests per restart", got.requestsPerRestart, "")
+	}
+	return b.reportUsage("defaults")
+}
+
+// useDefaults removes the benchmark's settings from the policies and the release, and starts a new process.
+func (b *bench) useDefaults(ctx context.Context) error {
+	namespaces := b.shape.namespaces()
+	err := parallel(ctx, len(namespaces), func(i int) error {
+		return b.patch(ctx, policy(namespaces[i]), `{"spec":{"restart":null,"schedule":null}}`)
+	})
+	if err != nil {
+		return err
+	}
+	// The idle phase leaves requests that wait for the schedule.
+	if err := b.settled(ctx, b.everyWorkload(), v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired); err != nil {
+		return err
+	}
+	if err := b.install(ctx); err != nil {
+		return err
+	}
+	_, err = b.afresh(ctx)
+	return err
+}
+
+// awaitInterval waits until the minimum interval has passed for all the workloads, so that earlier phases do not delay them.
+func (b *bench) awaitInterval(ctx context.Context, keys []client.ObjectKey) error {
+	stored := policy(sharedNamespace)
+	if err := b.k8s.Get(ctx, client.ObjectKeyFromObject(stored), stored); err != nil {
+		return fmt.Errorf("read the default interval: %w", err)
+	}
+	// KICK's estimate of the API server's time may be a second off.
+	interval := stored.Spec.Restart.MinInterval.Duration + time.Second
+	var left time.Duration
+	for _, last := range b.sight.stampsOf(keys) {
+		left = max(left, interval-time.Since(last.seen))
+	}
+	return sleep(ctx, left)
+}
+
+// staggered returns the workloads for single changes. Each restarts once, and none belongs to the burst.
+func (b *bench) staggered() []client.ObjectKey {
+	return b.apps(b.shape.Burst, min(b.options.repeat, b.shape.Namespaces*workloadsPerNamespace-b.shape.Burst))
+}
+
+// restartStaggered changes one Secret after the other without waiting for the rollouts in between.
+func (b *bench) restartStaggered(ctx context.Context) ([]time.Duration, error) {
+	keys, began := b.staggered(), time.Now()
+	latencies := make([][]time.Duration, len(keys))
+	err := parallel(ctx, len(keys), func(i int) (err error) {
+		if err := sleep(ctx, time.Duration(i)*stagger-time.Since(began)); err != nil {
+			return err
+		}
+		latencies[i], err = b.restartApps(ctx, keys[i])
+		return err
+	})
+	return slices.Concat(latencies...), err
+}
