@@ -1,6 +1,5 @@
-// Package webhooks holds the admission webhooks: thin skins over the parsers that the core itself uses, so that what is
-// admitted is what is understood. They answer on every replica, leader or not, write nothing, and never import the
-// controllers.
+// Package webhooks holds the admission webhooks. They validate with the core's own parsers, so the core understands every admitted
+// object. They answer on every replica, write nothing, and never import the controllers.
 package webhooks
 
 import (
@@ -19,20 +18,17 @@ import (
 	"github.com/kick-dev/kick/webhooks/registration"
 )
 
-// Options of the webhooks.
+// Options configures the webhooks.
 type Options struct {
 	// Namespace is KICK's own, which no policy manages.
 	Namespace string
-	// ServiceAccount is the name of KICK's service account in that namespace. With an empty one the guard takes
-	// nobody for KICK.
+	// ServiceAccount is the name of KICK's service account in that namespace. If it is empty, the guard treats no user as KICK.
 	ServiceAccount string
-	// Exempt may restart managed workloads.
+	// Exempt lists the users and groups that may restart managed workloads by hand.
 	Exempt Exemptions
 	// Clock tells the time of the API server.
 	Clock Clock
-	// GuardAsked is called when the guard is asked, before it answers.
-	GuardAsked func()
-	// Sight returns why KICK does not see the cluster at present, nil if it does. The guard refuses nothing then.
+	// Sight returns an error while KICK cannot see the cluster. The guard refuses nothing during that time.
 	Sight func() error
 }
 
@@ -74,7 +70,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		counted := &counted{webhook: hook.name, next: hook.handler, counts: counts, clock: clock.RealClock{}}
 		var served http.Handler = &admission.Webhook{Handler: counted}
 		if hook.name == registration.Guard {
-			served = answerable(served, options.GuardAsked)
+			served = answerable(served)
 		}
 		mgr.GetWebhookServer().Register(hook.path, served)
 	}
@@ -110,7 +106,7 @@ func verdictOf(response admission.Response) report.AdmissionVerdict {
 	}
 }
 
-// isRefusal tells the codes of an object that was judged from those of one that could not be.
+// isRefusal reports whether the code means that a webhook judged the object and refused it.
 func isRefusal(code int32) bool {
 	return code == http.StatusForbidden || code == http.StatusUnprocessableEntity
 }

@@ -21,10 +21,9 @@ type verdictsOnly struct {
 // writerKey is the context key of the http.ResponseWriter.
 type writerKey struct{}
 
-// answerable puts the http.ResponseWriter into the context, for verdictsOnly. It calls asked before the request is read.
-func answerable(hook http.Handler, asked func()) http.Handler {
+// answerable puts the http.ResponseWriter into each request's context, where verdictsOnly finds it.
+func answerable(hook http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked()
 		hook.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), writerKey{}, w)))
 	})
 }

@@ -44,15 +44,14 @@ func TestTheGuardRefusesOnlyWhatItHasJudged(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			asked := 0
 			hook := answerable(&admission.Webhook{Handler: verdictsOnly{
 				next: newGuard(t, tc.cluster, managing()), sight: func() error { return tc.blind },
-			}}, func() { asked++ })
+			}})
 			answer, post := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, guardPath, bytes.NewReader(question))
 			post.Header.Set("Content-Type", "application/json")
 			hook.ServeHTTP(answer, post)
-			if answer.Code != tc.status || asked != 1 {
-				t.Errorf("the status is %d, want %d; %d questions were noted: %s", answer.Code, tc.status, asked, answer.Body)
+			if answer.Code != tc.status {
+				t.Errorf("the status is %d, want %d: %s", answer.Code, tc.status, answer.Body)
 			}
 			var review admissionv1.AdmissionReview
 			if err := json.Unmarshal(answer.Body.Bytes(), &review); err != nil || review.Response.Allowed != tc.allowed {

@@ -7,15 +7,15 @@ import (
 	"syscall"
 )
 
-// lostLead tells whether a manager has ended because it led and did not renew its Lease in time, as when the API server is away.
-// controller-runtime has no other sign of it than these words.
+// lostLead reports whether the manager stopped because it could not renew its Lease. controller-runtime signals that only by this
+// text.
 func lostLead(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "leader election lost")
 }
 
-// beginAnew has the program take the place of this process, with the same arguments and environment. The kernel ends every thread
-// and every connection before, so nothing that the former leader has begun goes on, and a kubelet sees no container that ended,
-// which it would start again after a pause that grows. It returns only where that fails.
+// beginAnew executes the program again in this process, with the same arguments and environment. The kernel first ends every thread
+// and connection, so none of the former leader's work continues. The container does not exit, which avoids the kubelet's back-off.
+// beginAnew returns only on failure.
 func beginAnew() error {
 	program, err := os.Executable()
 	if err == nil {

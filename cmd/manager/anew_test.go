@@ -42,8 +42,8 @@ func (*lease) RecordEvent(string) {}
 func (*lease) Identity() string   { return "replica" }
 func (*lease) Describe() string   { return "lease" }
 
-// The words are those of controller-runtime.
-func TestALeadThatIsLostIsToldFromOtherEnds(t *testing.T) {
+// lostLead depends on the text of controller-runtime's error.
+func TestLostLeadershipIsRecognized(t *testing.T) {
 	long, short, pause := 400*time.Millisecond, 200*time.Millisecond, 50*time.Millisecond
 	held := &lease{}
 	mgr, err := ctrl.NewManager(&rest.Config{}, ctrl.Options{
@@ -58,16 +58,16 @@ func TestALeadThatIsLostIsToldFromOtherEnds(t *testing.T) {
 		held.away.Store(true)
 	}()
 	if err := mgr.Start(t.Context()); !lostLead(err) {
-		t.Errorf("%v is not taken for it", err)
+		t.Errorf("%v is not recognized as lost leadership", err)
 	}
 	for _, other := range []error{nil, errors.New("listen tcp :9443: bind: address already in use")} {
 		if lostLead(other) {
-			t.Errorf("%v is taken for it", other)
+			t.Errorf("%v is recognized as lost leadership", other)
 		}
 	}
 }
 
-func TestWhoBeginsAnewIsTheSameProcess(t *testing.T) {
+func TestBeginningAnewKeepsThePIDAndTheArguments(t *testing.T) {
 	process := exec.Command(os.Args[0], "--namespace=kick-system")
 	process.Env = []string{role + "=former leader"}
 	output, err := process.CombinedOutput()

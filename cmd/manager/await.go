@@ -15,16 +15,15 @@ import (
 )
 
 const (
-	// askPause is the time between two questions to an API server that does not answer.
+	// askPause is the time between two attempts to reach the API server.
 	askPause = 2 * time.Second
-	// askTimeout is how long one of them may take.
+	// askTimeout limits one attempt.
 	askTimeout = 10 * time.Second
-	// awaitedPause is the time between two lines of log about it.
+	// awaitedPause is the time between two log lines about the wait.
 	awaitedPause = time.Minute
 )
 
-// awaitServer asks until the API server answers, whatever that says: an error is what it answered, or what keeps anybody from
-// asking. It also returns when ctx is done.
+// awaitServer calls ask until the API server answers or ctx ends. It returns any error that a retry cannot fix.
 func awaitServer(ctx context.Context, log logr.Logger, ask func(context.Context) error) error {
 	sometimes := &rate.Sometimes{First: 1, Interval: awaitedPause}
 	var answer error
@@ -37,13 +36,13 @@ func awaitServer(ctx context.Context, log logr.Logger, ask func(context.Context)
 		return false, nil
 	})
 	if ctx.Err() != nil {
-		return nil //nolint:nilerr // Whoever ends the wait needs no answer.
+		return nil //nolint:nilerr // A shutdown is not a failure.
 	}
 	return answer
 }
 
-// unanswered tells whether nobody answered a request, or only that there is no answer for now. To ask again helps then, and not
-// where a certificate is not trusted, a host has no address or a request is refused.
+// unanswered reports whether the API server is unreachable or temporarily unavailable, so that a retry may help. An untrusted
+// certificate, an unknown host and a refused request are permanent.
 func unanswered(err error) bool {
 	if status, ok := errors.AsType[*apierrors.StatusError](err); ok {
 		code := status.Status().Code
@@ -53,7 +52,7 @@ func unanswered(err error) bool {
 		return !lookup.IsNotFound
 	}
 	if connection, ok := errors.AsType[*net.OpError](err); ok {
-		return connection.Op != "remote error" // An alert of TLS, as when it does not take the certificate of a client.
+		return connection.Op != "remote error" // A TLS alert, such as a rejected client certificate.
 	}
 	return errors.Is(err, context.DeadlineExceeded) || utilnet.IsTimeout(err) ||
 		utilnet.IsProbableEOF(err) || utilnet.IsHTTP2ConnectionLost(err)

@@ -21,7 +21,7 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// apiServer is something in the place of an API server, and how to reach it.
+// apiServer starts a fake API server and returns it with a client config.
 func apiServer(t *testing.T, answer http.HandlerFunc) (*httptest.Server, *rest.Config) {
 	t.Helper()
 	server := httptest.NewUnstartedServer(answer)
@@ -32,7 +32,7 @@ func apiServer(t *testing.T, answer http.HandlerFunc) (*httptest.Server, *rest.C
 	return server, &rest.Config{Host: server.URL, TLSClientConfig: rest.TLSClientConfig{CAData: authority}}
 }
 
-func TestOnlyWhereNobodyAnswersIsThereSomethingToWaitFor(t *testing.T) {
+func TestOnlyAnUnavailableAPIServerIsRetried(t *testing.T) {
 	says := func(code int) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) }
 	}
@@ -42,8 +42,10 @@ func TestOnlyWhereNobodyAnswersIsThereSomethingToWaitFor(t *testing.T) {
 		edit   edit
 		waits  bool
 	}{
-		"an answer":                      {answer: says(http.StatusOK)},
-		"no server":                      {answer: says(http.StatusOK), edit: func(s *httptest.Server, _ *rest.Config) { s.Close() }, waits: true},
+		"an answer": {answer: says(http.StatusOK)},
+		"no server": {
+			answer: says(http.StatusOK), edit: func(s *httptest.Server, _ *rest.Config) { s.Close() }, waits: true,
+		},
 		"a connection that breaks off":   {answer: func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, waits: true},
 		"no answer in time":              {answer: func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, waits: true},
 		"an error of the server":         {answer: says(http.StatusInternalServerError), waits: true},
@@ -51,14 +53,14 @@ func TestOnlyWhereNobodyAnswersIsThereSomethingToWaitFor(t *testing.T) {
 		"too many requests":              {answer: says(http.StatusTooManyRequests), waits: true},
 		"a client that is not known":     {answer: says(http.StatusUnauthorized)},
 		"a client without the right":     {answer: says(http.StatusForbidden)},
-		"something else than Kubernetes": {answer: says(http.StatusNotFound)},
-		"a certificate that nobody vouches for": {
+		"a server other than Kubernetes": {answer: says(http.StatusNotFound)},
+		"an untrusted certificate": {
 			answer: says(http.StatusOK), edit: func(_ *httptest.Server, c *rest.Config) { c.CAData = nil },
 		},
 		"a certificate of another name": {
 			answer: says(http.StatusOK), edit: func(_ *httptest.Server, c *rest.Config) { c.ServerName = "elsewhere.test" },
 		},
-		"a server that does not take the certificate of the client": {
+		"a server that rejects the client certificate": {
 			answer: says(http.StatusOK), edit: func(s *httptest.Server, _ *rest.Config) { s.TLS.ClientAuth = tls.RequireAnyClientCert },
 		},
 		"a server without TLS": {
@@ -82,7 +84,7 @@ func TestOnlyWhereNobodyAnswersIsThereSomethingToWaitFor(t *testing.T) {
 			defer cancel()
 			err = client.RESTClient().Get().AbsPath("/readyz").Do(ctx).Error()
 			if got := unanswered(err); got != tc.waits {
-				t.Errorf("something to wait for: %t, want %t; the error is %v", got, tc.waits, err)
+				t.Errorf("retried: %t, want %t; the error is %v", got, tc.waits, err)
 			}
 		})
 	}
@@ -95,12 +97,12 @@ func TestOnlyWhereNobodyAnswersIsThereSomethingToWaitFor(t *testing.T) {
 	} {
 		err := &url.Error{Op: "Get", URL: "https://kubernetes.test/readyz", Err: &net.OpError{Op: "dial", Net: "tcp", Err: &tc.lookup}}
 		if got := unanswered(err); got != tc.waits {
-			t.Errorf("%s: something to wait for: %t, want %t", name, got, tc.waits)
+			t.Errorf("%s: retried: %t, want %t", name, got, tc.waits)
 		}
 	}
 }
 
-func TestAnAPIServerThatIsAwayIsAwaitedWithFewWords(t *testing.T) {
+func TestWaitingForTheAPIServerLogsFewLines(t *testing.T) {
 	refused := apierrors.NewUnauthorized("who are you?")
 	for name, answer := range map[string]error{"until it answers": nil, "until it refuses": refused} {
 		t.Run(name, func(t *testing.T) {
@@ -124,7 +126,7 @@ func TestAnAPIServerThatIsAwayIsAwaitedWithFewWords(t *testing.T) {
 	}
 }
 
-func TestWhoIsToldToEndDoesNotAwaitTheAPIServer(t *testing.T) {
+func TestAShutdownEndsTheWaitForTheAPIServer(t *testing.T) {
 	ctx, end := context.WithCancel(t.Context())
 	err := awaitServer(ctx, quiet, func(context.Context) error {
 		end()

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -17,8 +18,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// firstLists is how long the controllers wait for the first lists of what they watch: for as long as it takes. What is in
-// the way, a right or a kind that is missing, is in the log, and to end and start again would not help.
+// firstLists lets the controllers wait for their first lists practically forever. The log names a missing right or kind, and a restart
+// would not fix either.
 const firstLists = 10 * 365 * 24 * time.Hour
 
 func managerOptions(o options, sources *source.Cache) ctrl.Options {
@@ -34,7 +35,7 @@ func managerOptions(o options, sources *source.Cache) ctrl.Options {
 		LeaderElectionID:              "kick",
 		LeaderElectionNamespace:       o.namespace,
 		LeaderElectionReleaseOnCancel: true,
-		HealthProbeBindAddress:        "0", // Probes are answered before there is a manager.
+		HealthProbeBindAddress:        "0", // serveProbes answers them, even before the manager exists.
 		PprofBindAddress:              o.pprofAddress,
 		Metrics:                       metricsOptions(o),
 		WebhookServer:                 webhook.NewServer(webhook.Options{Port: o.webhookPort, CertDir: o.webhookCertDir}),
@@ -43,18 +44,15 @@ func managerOptions(o options, sources *source.Cache) ctrl.Options {
 
 func newScheme() *runtime.Scheme {
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha1.AddToScheme} {
-		if err := add(scheme); err != nil {
-			panic(err) // Only two types under one name can bring this about.
-		}
-	}
+	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
+	utilruntime.Must(v1alpha1.AddToScheme(scheme))
 	return scheme
 }
 
 // cacheOptions keep memory proportional to the number of objects and not to their size. Nothing outside of the given
 // namespaces is listed or watched; nil stands for all.
 func cacheOptions(namespaces []string, sources *source.Cache) cache.Options {
-	shared := true // What is read from the cache is never modified.
+	shared := true // KICK never modifies an object from the cache.
 	byObject := map[client.Object]cache.ByObject{
 		&v1alpha1.KickRequest{}: {Transform: restarts.SlimRequest, UnsafeDisableDeepCopy: &shared},
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// What is watched in great numbers is made slim before it is cached, and is not copied at each read.
+// The cache slims the numerous kinds and does not copy them at each read.
 func TestTheCacheIsSlim(t *testing.T) {
 	metadata := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{
@@ -34,13 +34,13 @@ func TestTheCacheIsSlim(t *testing.T) {
 		case *v1alpha1.KickRequest:
 			return &v1alpha1.KickRequest{ObjectMeta: metadata(name)}
 		}
-		t.Fatalf("%T is cached in a way of its own, and this test does not know why", watched)
+		t.Fatalf("%T has cache options that this test does not cover", watched)
 		return nil
 	}
 	sources := &source.Cache{}
 	options := cacheOptions(nil, sources)
 	if want := len(workload.Objects()) + 3; len(options.ByObject) != want {
-		t.Errorf("%d kinds are cached in a way of their own, want %d", len(options.ByObject), want)
+		t.Errorf("%d kinds have their own cache options, want %d", len(options.ByObject), want)
 	}
 	for watched, by := range options.ByObject {
 		if by.UnsafeDisableDeepCopy == nil || !*by.UnsafeDisableDeepCopy {
@@ -64,7 +64,7 @@ func TestTheCacheIsSlim(t *testing.T) {
 			}
 		}
 		if unsafe.StringData(slim[0].GetNamespace()) != unsafe.StringData(slim[1].GetNamespace()) {
-			t.Errorf("%T: each has a namespace of its own", watched)
+			t.Errorf("%T: objects do not share the namespace string", watched)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"k8s.io/utils/clock"
 )
 
-// clockEnv names a file that holds by how much the clock of the node is wrong, as a Go duration. It is read at each look
-// at the clock. Only test builds know it.
+// clockEnv names a file that holds the offset of the node's clock, as a Go duration. Each call of Now reads the file. Only test builds
+// use it.
 const clockEnv = "KICK_TEST_CLOCK"
 
 // localClock is a clock that can be set.
@@ -22,7 +22,7 @@ type wrongClock struct{}
 // Now implements clock.PassiveClock.
 func (wrongClock) Now() time.Time {
 	content, _ := os.ReadFile(os.Getenv(clockEnv))
-	offset, _ := time.ParseDuration(strings.TrimSpace(string(content))) // Right, where there is no file.
+	offset, _ := time.ParseDuration(strings.TrimSpace(string(content))) // Without a file the offset is zero.
 	return time.Now().Round(0).Add(offset)
 }
 

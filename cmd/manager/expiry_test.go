@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestTheExpiryIsThatOfTheCertificateOnDisk(t *testing.T) {
+func TestTheExpiryComesFromTheCertificateOnDisk(t *testing.T) {
 	folder := t.TempDir()
 	read := certificateExpiry(folder)
 	if expiry, err := read(); err == nil {

@@ -13,12 +13,15 @@ import (
 	"net/http/httptest"
 	"testing"
 	"time"
+
+	"k8s.io/client-go/util/keyutil"
 )
 
 // issued is a certificate for one name, which is its own authority.
 type issued struct {
 	certificate tls.Certificate
 	authority   string // PEM
+	key         string // PEM
 }
 
 func issue(t *testing.T, name string) issued {
@@ -38,7 +41,12 @@ func issue(t *testing.T, name string) issued {
 	if err != nil {
 		t.Fatal(err)
 	}
+	encoded, err := keyutil.MarshalPrivateKeyToPEM(key)
+	if err != nil {
+		t.Fatal(err)
+	}
 	return issued{
+		key:         string(encoded),
 		certificate: tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key},
 		authority:   string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
 	}

@@ -7,14 +7,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 )
 
-// newLogger is the logger of the flags. Each reconciliation and each question of the API server has a logger that names what it
-// is about, and few of them ever log: the names are not encoded until a line is written.
+// newLogger builds the logger from the flags. Each reconcile and each admission request derives a logger with its own fields, and few
+// of them write a line. The logger therefore encodes fields lazily.
 func newLogger(flags *zap.Options) logr.Logger {
 	lazy := uberzap.WrapCore(func(core zapcore.Core) zapcore.Core { return lazyCore{core} })
 	return zap.New(zap.UseFlagOptions(flags), func(all *zap.Options) { all.ZapOpts = append(all.ZapOpts, lazy) })
 }
 
-// lazyCore encodes what a logger is given with when a line is written, and not before.
+// lazyCore encodes a logger's fields only when it writes a line.
 type lazyCore struct{ zapcore.Core }
 
 // With implements zapcore.Core.

@@ -17,13 +17,13 @@ func (s spoken) String() string {
 	return "spoken"
 }
 
-func TestWhatALoggerIsGivenIsInItsLinesAndEncodedForThemOnly(t *testing.T) {
+func TestALoggerEncodesItsValuesOnlyWhenItWritesALine(t *testing.T) {
 	var written bytes.Buffer
 	log := newLogger(&zap.Options{DestWriter: &written})
 	var times int
 	parent := log.WithName("controller").WithValues("named", spoken{&times})
 	child := parent.WithValues("more", 2)
-	child.V(1).Info("too small to be told")
+	child.V(1).Info("below the level")
 	if times != 0 || written.Len() > 0 {
 		t.Fatalf("encoded %d times without a line; written: %s", times, &written)
 	}

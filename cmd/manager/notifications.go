@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/notify"
 )
 
-// notificationOptions are what the command line permits to KickNotifications.
+// notificationOptions holds the hosts and Secrets that KickNotifications may use.
 type notificationOptions struct {
 	hosts   notify.Hosts
 	secrets map[types.NamespacedName]bool
@@ -27,7 +27,7 @@ func (o *notificationOptions) bind(flags *flag.FlagSet) {
 			return err
 		})
 	flags.Func("notification-secrets",
-		"Secrets, as namespace/name and separated by commas, that KickNotifications may use without the label that marks the others. "+
+		"Secrets, as namespace/name and separated by commas, that KickNotifications may use even if they lack the label. "+
 			"May be given several times.",
 		func(text string) error {
 			for _, item := range listOf(text) {
@@ -44,7 +44,7 @@ func (o *notificationOptions) bind(flags *flag.FlagSet) {
 		})
 }
 
-// permitted is what the controllers are told.
+// permitted returns these permissions for the controllers.
 func (o notificationOptions) permitted() notifications.Options {
 	return notifications.Options{Hosts: o.hosts, Secrets: o.secrets, UserAgent: "kick/" + version}
 }

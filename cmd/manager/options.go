@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/webhooks"
 )
 
-// options are what the command line says.
+// options holds the command line's settings.
 type options struct {
 	watchNamespaces      []string
 	leaderElect          bool
@@ -66,25 +66,22 @@ func parseOptions(arguments []string) (options, error) {
 	return o, o.validate()
 }
 
-// bindController binds the flags about what KICK does.
+// bindController binds the controllers' flags.
 func (o *options) bindController(flags *flag.FlagSet) {
 	flags.StringVar(&o.namespace, "namespace", os.Getenv("POD_NAMESPACE"),
 		"KICK's own namespace, where it keeps its ledger; the default is the environment variable POD_NAMESPACE.")
 	flags.Func("watch-namespaces",
-		"Namespaces to work in, separated by commas. With them KICK asks for nothing outside of these, its own namespace and those of "+
-			"Argo CD, so that Roles there are rights enough. (default all namespaces)",
-		func(text string) error {
-			o.watchNamespaces = listOf(text)
-			return nil
-		})
+		"Namespaces to work in, separated by commas. KICK then needs only Roles in these namespaces, in its own "+
+			"and in Argo CD's. (default all namespaces)",
+		setList(&o.watchNamespaces))
 	flags.BoolVar(&o.leaderElect, "leader-elect", true,
-		"Elect a leader among the replicas. Only a single replica may run without.")
+		"Elect a leader among the replicas. Only a single replica may run without an election.")
 	flags.IntVar(&o.replicas, "replicas", 1,
 		"How many replicas are meant to run: more than one is refused without --leader-elect.")
 	flags.DurationVar(&o.requestTTL, "request-ttl", 24*time.Hour,
-		"How long a KickRequest is kept after its end; a failed one at least until its workload is rolled out with the change.")
+		"How long a KickRequest is kept after it ends. A failed request stays at least until its workload has rolled out with the change.")
 	flags.IntVar(&o.workers, "workers", 32,
-		"How many sources, and how many workloads, are worked on at the same time.")
+		"How many sources, and how many workloads, KICK reconciles at the same time.")
 	flags.IntVar(&o.maxConcurrent, "max-concurrent-restarts", 50,
 		"How many workloads of the cluster may be restarting at the same time; 0 sets no limit.")
 	flags.Float64Var(&o.kubeAPIQPS, "kube-api-qps", 500,
@@ -93,18 +90,18 @@ func (o *options) bindController(flags *flag.FlagSet) {
 		"Requests to the API server for each kind of object at once, after a pause.")
 }
 
-// bindServers binds the flags about what KICK serves.
+// bindServers binds the flags of the metrics, probe, profiling and webhook servers.
 func (o *options) bindServers(flags *flag.FlagSet) {
 	flags.StringVar(&o.metricsAddress, "metrics-bind-address", ":8443",
 		"Address of the metrics endpoint, served over TLS; 0 turns it off.")
 	flags.BoolVar(&o.metricsAuth, "metrics-auth", true,
-		"Serve metrics only to those who may get /metrics, as reviews of their tokens say. Otherwise whoever reaches the port is answered.")
+		"Require a bearer token with the right to get /metrics. If false, every client that reaches the port can read the metrics.")
 	flags.StringVar(&o.probeAddress, "health-probe-bind-address", ":8081",
 		"Address of /healthz and /readyz.")
 	flags.StringVar(&o.pprofAddress, "pprof-bind-address", "0",
-		"Address of /debug/pprof, such as localhost:6060, for whoever measures KICK; 0 turns it off. It asks nobody who they are.")
+		"Address of /debug/pprof, such as localhost:6060; 0 turns it off. The endpoint has no authentication.")
 	flags.BoolVar(&o.webhook, "webhook", true,
-		"Serve the admission webhooks. Without them no certificate is needed, nothing checks what the CRDs cannot, and KickRequests "+
+		"Serve the admission webhooks. Without them KICK needs no certificate, only the CRDs validate objects, and KickRequests "+
 			"override nothing.")
 	flags.IntVar(&o.webhookPort, "webhook-port", 9443,
 		"Port of the admission webhooks.")
@@ -115,41 +112,54 @@ func (o *options) bindServers(flags *flag.FlagSet) {
 			"does not depend on it.")
 }
 
-// bindGuard binds the flags about whose restarts the guard lets pass.
+// bindGuard binds the flags that exempt users from the guard.
 func (o *options) bindGuard(flags *flag.FlagSet) {
 	flags.StringVar(&o.serviceAccount, "service-account-name", os.Getenv("SERVICE_ACCOUNT_NAME"),
 		"Name of KICK's own service account, whose restarts the guard lets pass; the default is the environment variable "+
 			"SERVICE_ACCOUNT_NAME.")
-	flags.Var((*list)(&o.exempt.Users), "guard-exempt-users",
-		"Users who may restart managed workloads by hand, separated by commas; may be given several times.")
-	flags.Var((*list)(&o.exempt.Groups), "guard-exempt-groups",
-		"Groups whose members may restart managed workloads by hand, separated by commas; may be given several times.")
+	flags.Func("guard-exempt-users",
+		"Users who may restart managed workloads by hand, separated by commas; may be given several times.",
+		extendList(&o.exempt.Users))
+	flags.Func("guard-exempt-groups",
+		"Groups whose members may restart managed workloads by hand, separated by commas; may be given several times.",
+		extendList(&o.exempt.Groups))
 }
 
-// list is a flag of several values.
-type list []string
-
-// String implements flag.Value.
-func (l *list) String() string { return strings.Join(*l, ",") }
-
-// Set implements flag.Value: it adds values separated by commas.
-func (l *list) Set(values string) error {
-	for value := range strings.SplitSeq(values, ",") {
-		if value = strings.TrimSpace(value); value != "" {
-			*l = append(*l, value)
+// listOf splits a list at its commas.
+func listOf(text string) []string {
+	var list []string
+	for item := range strings.SplitSeq(text, ",") {
+		if item = strings.TrimSpace(item); item != "" {
+			list = append(list, item)
 		}
 	}
-	return nil
+	return list
 }
 
-// validate names every setting that cannot be worked with.
+// setList returns a flag parser that replaces the list.
+func setList(list *[]string) func(string) error {
+	return func(text string) error {
+		*list = listOf(text)
+		return nil
+	}
+}
+
+// extendList returns a flag parser that appends to the list.
+func extendList(list *[]string) func(string) error {
+	return func(text string) error {
+		*list = append(*list, listOf(text)...)
+		return nil
+	}
+}
+
+// validate reports every invalid setting.
 func (o options) validate() error {
 	if o.showVersion {
 		return nil
 	}
 	var faults []error
 	if o.namespace == "" {
-		faults = append(faults, errors.New("--namespace is empty and POD_NAMESPACE is not set: say in which namespace KICK runs"))
+		faults = append(faults, errors.New("--namespace is empty and POD_NAMESPACE is not set: set one of them to KICK's namespace"))
 	}
 	if o.requestTTL <= 0 {
 		faults = append(faults, fmt.Errorf("--request-ttl=%s must be positive, for example 24h", o.requestTTL))
@@ -173,12 +183,12 @@ func (o options) validate() error {
 	return errors.Join(append(faults, o.validateWatched()...)...)
 }
 
-// validateWatched checks what --watch-namespaces says and what goes with it.
+// validateWatched checks --watch-namespaces and the flags that conflict with it.
 func (o options) validateWatched() []error {
 	var faults []error
 	for i, name := range o.watchNamespaces {
 		for _, fault := range validation.ValidateNamespaceName(name, false) {
-			faults = append(faults, fmt.Errorf("--watch-namespaces: %q is no name of a namespace: %s", name, fault))
+			faults = append(faults, fmt.Errorf("--watch-namespaces: %q is not a valid namespace name: %s", name, fault))
 		}
 		if slices.Contains(o.watchNamespaces[:i], name) {
 			faults = append(faults, fmt.Errorf("--watch-namespaces names %q twice", name))
@@ -191,11 +201,11 @@ func (o options) validateWatched() []error {
 		return faults
 	}
 	if o.metricsAuth && o.metricsAddress != noMetrics {
-		faults = append(faults, errors.New("--metrics-auth takes rights in the whole cluster, which --watch-namespaces does without: "+
-			"say --metrics-auth=false, or --metrics-bind-address=0 for no metrics"))
+		faults = append(faults, errors.New("--metrics-auth needs cluster-wide rights, which --watch-namespaces avoids: "+
+			"set --metrics-auth=false, or --metrics-bind-address=0 for no metrics"))
 	}
 	if o.webhookConfiguration != "" {
-		faults = append(faults, errors.New("--webhook-configuration takes rights in the whole cluster: "+
+		faults = append(faults, errors.New("--webhook-configuration needs cluster-wide rights: "+
 			"leave it out with --watch-namespaces"))
 	}
 	return faults

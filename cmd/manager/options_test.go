@@ -1,8 +1,13 @@
 package main
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
 )
 
 func TestParseOptions(t *testing.T) {
@@ -10,29 +15,35 @@ func TestParseOptions(t *testing.T) {
 		arguments []string
 		want      string // in the error; empty for none
 	}{
-		"the defaults":          {[]string{"--namespace=kick-system"}, ""},
-		"no namespace":          {nil, "--namespace is empty"},
-		"a stray argument":      {[]string{"--namespace=n", "leader"}, `unexpected argument "leader"`},
-		"no time to live":       {[]string{"--namespace=n", "--request-ttl=0s"}, "--request-ttl=0s must be positive"},
-		"no workers":            {[]string{"--namespace=n", "--workers=0"}, "--workers=0 must be at least 1"},
-		"a negative limit":      {[]string{"--namespace=n", "--max-concurrent-restarts=-1"}, "--max-concurrent-restarts=-1 must not be negative"},
-		"no requests":           {[]string{"--namespace=n", "--kube-api-qps=0"}, "--kube-api-qps=0"},
-		"a port too high":       {[]string{"--namespace=n", "--webhook-port=70000"}, "--webhook-port=70000 is not a port"},
-		"two replicas":          {[]string{"--namespace=n", "--replicas=2"}, ""},
-		"one without election":  {[]string{"--namespace=n", "--leader-elect=false", "--replicas=1"}, ""},
-		"two without election":  {[]string{"--namespace=n", "--leader-elect=false", "--replicas=2"}, "--replicas=2 needs --leader-elect"},
-		"some namespaces":       {[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a, b"}, ""},
-		"all namespaces":        {[]string{"--namespace=n", "--watch-namespaces="}, ""},
-		"no such name":          {[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a,Shop"}, `"Shop" is no name of a namespace`},
-		"a name twice":          {[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a,b,a"}, `names "a" twice`},
-		"its own namespace":     {[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a,n"}, `"n", KICK's own namespace`},
-		"reviews for metrics":   {[]string{"--namespace=n", "--watch-namespaces=a"}, "--metrics-auth takes rights in the whole cluster"},
+		"the defaults":     {[]string{"--namespace=kick-system"}, ""},
+		"no namespace":     {nil, "--namespace is empty"},
+		"a stray argument": {[]string{"--namespace=n", "leader"}, `unexpected argument "leader"`},
+		"no time to live":  {[]string{"--namespace=n", "--request-ttl=0s"}, "--request-ttl=0s must be positive"},
+		"no workers":       {[]string{"--namespace=n", "--workers=0"}, "--workers=0 must be at least 1"},
+		"a negative limit": {
+			[]string{"--namespace=n", "--max-concurrent-restarts=-1"}, "--max-concurrent-restarts=-1 must not be negative",
+		},
+		"no requests":          {[]string{"--namespace=n", "--kube-api-qps=0"}, "--kube-api-qps=0"},
+		"a port too high":      {[]string{"--namespace=n", "--webhook-port=70000"}, "--webhook-port=70000 is not a port"},
+		"two replicas":         {[]string{"--namespace=n", "--replicas=2"}, ""},
+		"one without election": {[]string{"--namespace=n", "--leader-elect=false", "--replicas=1"}, ""},
+		"two without election": {[]string{"--namespace=n", "--leader-elect=false", "--replicas=2"}, "--replicas=2 needs --leader-elect"},
+		"some namespaces":      {[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a, b"}, ""},
+		"all namespaces":       {[]string{"--namespace=n", "--watch-namespaces="}, ""},
+		"no such name": {
+			[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a,Shop"}, `"Shop" is not a valid namespace name`,
+		},
+		"a name twice": {[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a,b,a"}, `names "a" twice`},
+		"its own namespace": {
+			[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a,n"}, `"n", KICK's own namespace`,
+		},
+		"reviews for metrics":   {[]string{"--namespace=n", "--watch-namespaces=a"}, "--metrics-auth needs cluster-wide rights"},
 		"metrics for everybody": {[]string{"--namespace=n", "--watch-namespaces=a", "--metrics-auth=false"}, ""},
 		"a look at the registration": {
 			[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a", "--webhook-configuration=kick"},
-			"--webhook-configuration takes rights",
+			"--webhook-configuration needs cluster-wide rights",
 		},
-		"a duration gone wrong": {[]string{"--namespace=n", "--request-ttl=soon"}, "request-ttl"},
+		"an invalid duration": {[]string{"--namespace=n", "--request-ttl=soon"}, "request-ttl"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("POD_NAMESPACE", "")
@@ -47,10 +58,47 @@ func TestParseOptions(t *testing.T) {
 	}
 }
 
+// Helm cannot read a default from Go, so the chart repeats these values.
+func TestTheChartHasTheDefaultsOfTheFlags(t *testing.T) {
+	text, err := os.ReadFile("../../charts/kick/values.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var chart struct {
+		RequestTTL                     metav1.Duration
+		Workers, MaxConcurrentRestarts int
+		KubeAPI                        struct{ QPS, Burst float64 }
+		Metrics, Health, Webhook       struct{ Port int }
+	}
+	if err := yaml.Unmarshal(text, &chart); err != nil {
+		t.Fatal(err)
+	}
+	o, err := parseOptions([]string{"--namespace=kick-system"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, tc := range map[string]struct{ chart, flag any }{
+		"requestTTL":            {chart.RequestTTL.Duration, o.requestTTL},
+		"workers":               {chart.Workers, o.workers},
+		"maxConcurrentRestarts": {chart.MaxConcurrentRestarts, o.maxConcurrent},
+		"kubeAPI.qps":           {chart.KubeAPI.QPS, o.kubeAPIQPS},
+		"kubeAPI.burst":         {int(chart.KubeAPI.Burst), o.kubeAPIBurst},
+		"metrics.port":          {fmt.Sprint(":", chart.Metrics.Port), o.metricsAddress},
+		"health.port":           {fmt.Sprint(":", chart.Health.Port), o.probeAddress},
+		"webhook.port":          {chart.Webhook.Port, o.webhookPort},
+	} {
+		if tc.chart != tc.flag {
+			t.Errorf("%s is %v in the chart, and the flag's default is %v", name, tc.chart, tc.flag)
+		}
+	}
+}
+
 func TestListsOfExemptWriters(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "kick-system")
 	t.Setenv("SERVICE_ACCOUNT_NAME", "kick")
-	o, err := parseOptions([]string{"--guard-exempt-users=alice, system:admin,", "--guard-exempt-users=bob", "--guard-exempt-groups=on-call"})
+	o, err := parseOptions([]string{
+		"--guard-exempt-users=alice, system:admin,", "--guard-exempt-users=bob", "--guard-exempt-groups=on-call",
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

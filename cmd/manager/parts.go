@@ -25,7 +25,7 @@ import (
 	"github.com/kick-dev/kick/webhooks"
 )
 
-// parts of a replica, and what they share.
+// parts holds the components of a replica.
 type parts struct {
 	options options
 	config  *rest.Config
@@ -33,15 +33,15 @@ type parts struct {
 	clock   *servertime.Clock
 	watches *watching.Watches
 	traces  *report.Traces
-	// server answers what is about no kind, and kinds those that the API server has told of.
+	// server requests non-resource paths such as /readyz. kinds maps the kinds that the API server serves.
 	server rest.Interface
 	kinds  meta.RESTMapper
-	// mgr and ready are there once the API server has answered.
+	// mgr and ready are set once the API server has answered.
 	mgr   ctrl.Manager
 	ready readiness
 }
 
-// newParts prepares for questions to the API server, and asks none.
+// newParts sets up the clients. It sends no request.
 func newParts(o options, traces *report.Traces) (*parts, error) {
 	config, err := ctrl.GetConfig()
 	if err != nil {
@@ -60,25 +60,25 @@ func newParts(o options, traces *report.Traces) (*parts, error) {
 		return nil, fmt.Errorf("set up the connection to the API server: %w", err)
 	}
 	if p.kinds, err = apiutil.NewDynamicRESTMapper(config, connections); err != nil {
-		return nil, fmt.Errorf("set up the questions about kinds: %w", err)
+		return nil, fmt.Errorf("set up the discovery of kinds: %w", err)
 	}
 	answers, err := discovery.NewDiscoveryClientForConfigAndClient(config, connections)
 	if err != nil {
 		return nil, fmt.Errorf("set up the clock: %w", err)
 	}
 	p.server = answers.RESTClient()
-	// Everybody who is authenticated may read the version, and the date comes with it.
+	// Every authenticated user may read the version, and the response has a Date header.
 	p.clock.AskWith(func(ctx context.Context) error { return p.server.Get().AbsPath("/version").Do(ctx).Error() })
 	return p, nil
 }
 
-// ask asks the API server whether it is ready, since right after its start it refuses what it permits a moment later, and for the
-// kinds that the manager has to know to be set up.
+// ask checks that the API server is ready, and discovers the kinds that the manager needs. A server that has just started refuses
+// requests that it permits a moment later.
 func (p *parts) ask(ctx context.Context) error {
 	short, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	if err := p.server.Get().AbsPath("/readyz").MaxRetries(0).Do(short).Error(); unanswered(err) {
-		if _, answered := errors.AsType[*apierrors.StatusError](err); answered { // With a list of everything that it has checked.
+		if _, answered := errors.AsType[*apierrors.StatusError](err); answered { // The answer lists every check, which is too long to log.
 			return apierrors.NewServiceUnavailable("it is not ready yet")
 		}
 		return err
@@ -91,9 +91,8 @@ func (p *parts) ask(ctx context.Context) error {
 	return nil
 }
 
-// assemble makes the manager, with all that KICK consists of.
+// assemble creates the manager and adds the controllers and the webhooks.
 func (p *parts) assemble() error {
-	guardAsked := garbageOfProcess()
 	settings := managerOptions(p.options, p.sources)
 	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return p.kinds, nil }
 	var err error
@@ -114,7 +113,7 @@ func (p *parts) assemble() error {
 	if !p.options.webhook {
 		return nil
 	}
-	return p.addWebhooks(guardAsked)
+	return p.addWebhooks()
 }
 
 func (p *parts) addControllers() error {
@@ -134,15 +133,14 @@ func (p *parts) addControllers() error {
 	})
 }
 
-// addWebhooks adds the admission webhooks, and the checks that let a replica be ready when it answers them.
-func (p *parts) addWebhooks(guardAsked func()) error {
+// addWebhooks adds the admission webhooks and their readiness checks.
+func (p *parts) addWebhooks() error {
 	o := p.options
 	err := webhooks.SetupWithManager(p.mgr, webhooks.Options{
 		Namespace:      o.namespace,
 		ServiceAccount: o.serviceAccount,
 		Exempt:         o.exempt,
 		Clock:          p.clock,
-		GuardAsked:     guardAsked,
 		Sight:          func() error { return p.watches.Check(nil) },
 	})
 	if err != nil {
@@ -158,7 +156,7 @@ func (p *parts) addWebhooks(guardAsked func()) error {
 	return nil
 }
 
-// watched says which namespaces KICK works in.
+// watched describes the watched namespaces for the log.
 func watched(o options) string {
 	if len(o.watchNamespaces) == 0 {
 		return "all namespaces"
@@ -166,8 +164,8 @@ func watched(o options) string {
 	return strings.Join(o.watchNamespaces, ",")
 }
 
-// cachedNamespaces are those whose objects are read, nil for all: KICK's own is among them, so that a policy there can
-// be told that it manages nothing.
+// cachedNamespaces returns the namespaces to cache, or nil for all. They include KICK's own, so that the status of a policy there can
+// report that it manages nothing.
 func cachedNamespaces(o options) []string {
 	if len(o.watchNamespaces) == 0 {
 		return nil

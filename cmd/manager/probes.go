@@ -9,13 +9,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 )
 
-// probes answers /healthz and /readyz for as long as the process lives. It is alive from the first moment on, and not ready
-// until it has checks by which to judge that.
+// probes serves /healthz and /readyz. controller-runtime's probe server needs a manager, and the manager needs the API server. This
+// server starts earlier, so a replica that waits for the API server is alive but not ready.
 type probes struct {
 	ready atomic.Pointer[healthz.Handler]
 }
 
-// serveProbes begins to answer at an address; an empty one, or 0, stands for nowhere.
+// serveProbes starts the server. An empty address or 0 turns it off.
 func serveProbes(address string) (*probes, error) {
 	p := &probes{}
 	if address == "" || address == "0" {
@@ -30,7 +30,7 @@ func serveProbes(address string) (*probes, error) {
 	return p, nil
 }
 
-// judgeBy sets the checks, none of which may be added after it.
+// judgeBy sets the readiness checks. The caller must not add checks afterwards.
 func (p *probes) judgeBy(checks readiness) { p.ready.Store(&healthz.Handler{Checks: checks}) }
 
 func (p *probes) handler() http.Handler {

@@ -18,7 +18,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
-// role is the environment variable that makes something else of the test binary.
+// role is the environment variable that makes the test binary act as another program.
 const role = "KICK_TEST_ROLE"
 
 func TestMain(m *testing.M) {
@@ -61,7 +61,7 @@ func (o *output) String() string {
 	return o.text.String()
 }
 
-// startProcess runs a manager that is to find the API server by a config.
+// startProcess runs a manager against the API server of the config.
 func startProcess(t *testing.T, config *rest.Config) *process {
 	t.Helper()
 	access := clientcmdapi.NewConfig()
@@ -107,8 +107,10 @@ func TestAReplicaWithoutAnAPIServerIsAliveAndNotReady(t *testing.T) {
 	server, config := apiServer(t, http.NotFound)
 	server.Close()
 	p := startProcess(t, config)
-	eventually(t, "it says what it waits for", func() bool { return p.says("waiting for the API server") && p.says("connection refused") })
-	for path, want := range map[string]int{"/healthz": http.StatusOK, "/healthz/ping": http.StatusOK, "/readyz": http.StatusServiceUnavailable} {
+	eventually(t, "the reason is logged", func() bool { return p.says("waiting for the API server") && p.says("connection refused") })
+	for path, want := range map[string]int{
+		"/healthz": http.StatusOK, "/healthz/ping": http.StatusOK, "/readyz": http.StatusServiceUnavailable,
+	} {
 		if got := p.probe(path); got != want {
 			t.Errorf("%s is answered with %d, want %d", path, got, want)
 		}
@@ -117,7 +119,7 @@ func TestAReplicaWithoutAnAPIServerIsAliveAndNotReady(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := p.command.Wait(); err != nil {
-		t.Errorf("told to end, it fails: %v", err)
+		t.Errorf("the manager fails on SIGTERM: %v", err)
 	}
 }
 

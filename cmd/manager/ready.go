@@ -24,15 +24,15 @@ import (
 // readiness holds the checks that have to pass before a replica is ready, by name.
 type readiness map[string]healthz.Checker
 
-// add adds a check, whose failures the log explains.
+// add adds a check and logs its failures.
 func (r readiness) add(name string, check healthz.Checker) {
 	r[name] = explained(ctrl.Log.WithName("readiness"), name, check)
 }
 
-// numbers in a reason, such as a duration or a port, make no other reason of it.
+// numbers matches durations, ports and the like. Two reasons that differ only in numbers count as the same.
 var numbers = regexp.MustCompile(`[0-9]+`)
 
-// explained logs why a check fails, each reason once in a row. A probe is answered with the name of the check alone.
+// explained logs why a check fails, whenever the reason changes. The probe's response only names the check.
 func explained(log logr.Logger, name string, check healthz.Checker) healthz.Checker {
 	var last atomic.Value
 	return func(r *http.Request) error {
@@ -48,7 +48,7 @@ func explained(log logr.Logger, name string, check healthz.Checker) healthz.Chec
 	}
 }
 
-// syncGlance is how long a probe waits for the caches: it asks whether they are synced and does not wait for it.
+// syncGlance is how long a probe waits for the caches. It is short, because the probe only asks for their state.
 const syncGlance = 100 * time.Millisecond
 
 // cachesSynced reports ready once the first lists of all watched objects have arrived.
@@ -79,8 +79,8 @@ func newServing(o options, clock clock.PassiveClock) serving {
 	}
 }
 
-// check implements healthz.Checker. The certificate that is served has to be valid now, and the one on disk. While what
-// is on disk is no pair, as in the middle of a renewal, the last good one goes on serving.
+// check implements healthz.Checker. The served certificate has to be valid now and match the file. During a renewal the files may not
+// form a pair, and the last good pair keeps serving.
 func (s serving) check(r *http.Request) error {
 	served, err := s.served(r.Context())
 	if err != nil {
@@ -91,7 +91,7 @@ func (s serving) check(r *http.Request) error {
 	}
 	pair, err := tls.LoadX509KeyPair(s.certFile, s.keyFile)
 	if err != nil {
-		return nil //nolint:nilerr // documented: what is not a pair is not served
+		return nil //nolint:nilerr // the last good pair still serves
 	}
 	if !bytes.Equal(pair.Certificate[0], served.Raw) {
 		return errors.New("the webhook does not serve the certificate on disk yet")
@@ -99,9 +99,9 @@ func (s serving) check(r *http.Request) error {
 	return nil
 }
 
-// served returns the certificate that the server presents. Who it is for does not matter here: it is our own.
+// served returns the certificate that this replica's own server presents, without verifying it.
 func (s serving) served(ctx context.Context) (*x509.Certificate, error) {
-	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // the certificate is what is looked at
+	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // the caller inspects the certificate
 	connection, err := dialer.DialContext(ctx, "tcp", s.address)
 	if err != nil {
 		return nil, err

@@ -1,16 +1,9 @@
 package main
 
 import (
+	"bytes"
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"errors"
-	"fmt"
-	"math/big"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -26,51 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-// pair is a certificate and its key, in PEM.
-type pair struct{ certificate, key []byte }
-
-// issuePair makes a certificate that is valid for a time from now on.
-func issuePair(t *testing.T, valid time.Duration) pair {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	serial, err := rand.Int(rand.Reader, big.NewInt(1<<62))
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{CommonName: "kick"}, DNSNames: []string{"kick"},
-		NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(valid),
-	}
-	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	encoded, err := x509.MarshalECPrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return pair{
-		certificate: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}),
-		key:         pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: encoded}),
-	}
-}
-
-// serialOf names a certificate.
-func serialOf(t *testing.T, p pair) string {
-	t.Helper()
-	block, _ := pem.Decode(p.certificate)
-	parsed, err := x509.ParseCertificate(block.Bytes)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return parsed.SerialNumber.String()
-}
-
 // store writes a pair to a folder as the kubelet does: both files appear at once, behind a link, and the old ones go.
-func store(t *testing.T, dir string, p pair) {
+func store(t *testing.T, dir string, p issued) {
 	t.Helper()
 	data := filepath.Join(dir, "..data")
 	old, _ := os.Readlink(data)
@@ -78,14 +28,12 @@ func store(t *testing.T, dir string, p pair) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, content := range map[string][]byte{"tls.crt": p.certificate, "tls.key": p.key} {
-		if err := os.WriteFile(filepath.Join(version, name), content, 0o600); err != nil {
+	for name, content := range map[string]string{"tls.crt": p.authority, "tls.key": p.key} {
+		if err := os.WriteFile(filepath.Join(version, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if link := filepath.Join(dir, name); !exists(link) {
-			if err := os.Symlink(filepath.Join("..data", name), link); err != nil {
-				t.Fatal(err)
-			}
+		if err := os.Symlink(filepath.Join("..data", name), filepath.Join(dir, name)); err != nil && !os.IsExist(err) {
+			t.Fatal(err)
 		}
 	}
 	next := filepath.Join(dir, "..next")
@@ -103,14 +51,10 @@ func store(t *testing.T, dir string, p pair) {
 	}
 }
 
-func exists(path string) bool {
-	_, err := os.Lstat(path)
-	return err == nil
-}
-
 // server is a webhook server of the kind the manager runs, with its readiness check.
 type server struct {
 	dir   string
+	port  int
 	clock *testingclock.FakePassiveClock
 	serving
 }
@@ -119,7 +63,7 @@ func newServer(t *testing.T) server {
 	t.Helper()
 	o := options{webhookPort: freePort(t), webhookCertDir: t.TempDir()}
 	clock := testingclock.NewFakePassiveClock(time.Now())
-	return server{dir: o.webhookCertDir, clock: clock, serving: newServing(o, clock)}
+	return server{dir: o.webhookCertDir, port: o.webhookPort, clock: clock, serving: newServing(o, clock)}
 }
 
 func freePort(t *testing.T) int {
@@ -135,15 +79,7 @@ func freePort(t *testing.T) int {
 // start runs the server until the test ends, and returns once it answers.
 func (s server) start(t *testing.T) {
 	t.Helper()
-	_, port, err := net.SplitHostPort(s.address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	number := 0
-	if _, err := fmt.Sscan(port, &number); err != nil {
-		t.Fatal(err)
-	}
-	hooks := webhook.NewServer(webhook.Options{Host: "127.0.0.1", Port: number, CertDir: s.dir})
+	hooks := webhook.NewServer(webhook.Options{Host: "127.0.0.1", Port: s.port, CertDir: s.dir})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- hooks.Start(ctx) }()
@@ -156,13 +92,13 @@ func (s server) start(t *testing.T) {
 	eventually(t, "the server answers", func() bool { _, err := s.served(t.Context()); return err == nil })
 }
 
-// eventually waits for what only takes time. The limit ends a test that has failed.
+// eventually waits until the condition holds. The timeout only ends a failing test.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	err := wait.PollUntilContextTimeout(t.Context(), 10*time.Millisecond, time.Minute, true,
 		func(context.Context) (bool, error) { return holds(), nil })
 	if err != nil {
-		t.Fatalf("not so: %s", what)
+		t.Fatalf("timed out waiting until %s", what)
 	}
 }
 
@@ -170,13 +106,13 @@ func (s server) ready() error {
 	return s.check(httptest.NewRequest(http.MethodGet, "/readyz", nil))
 }
 
-func (s server) presents(t *testing.T, p pair) bool {
+func (s server) presents(t *testing.T, p issued) bool {
 	t.Helper()
 	served, err := s.served(t.Context())
 	if err != nil {
 		t.Fatalf("a call failed: %v", err)
 	}
-	return served.SerialNumber.String() == serialOf(t, p)
+	return bytes.Equal(served.Raw, p.certificate.Certificate[0])
 }
 
 func TestReadyMeansThatTheWebhookAnswersWithAValidCertificate(t *testing.T) {
@@ -184,13 +120,15 @@ func TestReadyMeansThatTheWebhookAnswersWithAValidCertificate(t *testing.T) {
 	if err := s.ready(); err == nil || !strings.Contains(err.Error(), "does not answer") {
 		t.Errorf("before the start: %v", err)
 	}
-	first := issuePair(t, time.Hour)
+	first := issue(t, "kick")
 	store(t, s.dir, first)
 	s.start(t)
 	if err := s.ready(); err != nil {
 		t.Errorf("with a valid certificate: %v", err)
 	}
-	for name, at := range map[string]time.Time{"before it is valid": time.Now().Add(-time.Hour), "after it has expired": time.Now().Add(2 * time.Hour)} {
+	for name, at := range map[string]time.Time{
+		"before it is valid": time.Now().Add(-2 * time.Hour), "after it has expired": time.Now().Add(2 * time.Hour),
+	} {
 		s.clock.SetTime(at)
 		if err := s.ready(); err == nil || !strings.Contains(err.Error(), "valid from") {
 			t.Errorf("%s: %v", name, err)
@@ -198,22 +136,22 @@ func TestReadyMeansThatTheWebhookAnswersWithAValidCertificate(t *testing.T) {
 	}
 }
 
-// The watcher of the files belongs to controller-runtime; that it does what KICK needs is shown here.
+// controller-runtime watches the files. This test pins the behaviour that KICK relies on.
 func TestARenewedCertificateIsServedAndABadPairIsNot(t *testing.T) {
 	s := newServer(t)
-	first, second, third := issuePair(t, time.Hour), issuePair(t, time.Hour), issuePair(t, time.Hour)
+	first, second, third := issue(t, "kick"), issue(t, "kick"), issue(t, "kick")
 	store(t, s.dir, first)
 	s.start(t)
 	if !s.presents(t, first) {
 		t.Fatal("another certificate than the one on disk is served")
 	}
-	store(t, s.dir, pair{certificate: second.certificate, key: third.key}) // the key does not match yet
+	store(t, s.dir, issued{authority: second.authority, key: third.key}) // the key does not match yet
 	for range 20 {
 		if !s.presents(t, first) {
 			t.Fatal("the last good pair is gone")
 		}
 		if err := s.ready(); err != nil {
-			t.Fatalf("a pair that is no pair takes the replica away: %v", err)
+			t.Fatalf("a mismatched pair makes the replica unready: %v", err)
 		}
 	}
 	store(t, s.dir, second)
@@ -223,18 +161,18 @@ func TestARenewedCertificateIsServedAndABadPairIsNot(t *testing.T) {
 
 func TestAReplicaThatServesAnOldCertificateIsNotReady(t *testing.T) {
 	s := newServer(t)
-	first := issuePair(t, time.Hour)
+	first := issue(t, "kick")
 	store(t, s.dir, first)
 	s.start(t)
 	elsewhere := t.TempDir()
-	store(t, elsewhere, issuePair(t, time.Hour))
+	store(t, elsewhere, issue(t, "kick"))
 	s.certFile, s.keyFile = filepath.Join(elsewhere, "tls.crt"), filepath.Join(elsewhere, "tls.key")
 	if err := s.ready(); err == nil || !strings.Contains(err.Error(), "on disk") {
 		t.Errorf("ready: %v", err)
 	}
 }
 
-func TestWhyNotReady(t *testing.T) {
+func TestEachNewReasonForNotBeingReadyIsLogged(t *testing.T) {
 	var logged []string
 	log := funcr.New(func(_, line string) { logged = append(logged, line) }, funcr.Options{})
 	var fault error

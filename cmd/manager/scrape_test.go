@@ -15,13 +15,13 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// What the API server answers is for the integration tests. Here it does not answer.
-func TestNobodyReadsTheMetricsWhileTheAPIServerIsAway(t *testing.T) {
+// The integration tests cover reviews that the API server answers.
+func TestMetricsAreRefusedWhenTheTokenReviewFails(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "out of order", http.StatusInternalServerError)
+		http.Error(w, "no right to review tokens", http.StatusForbidden)
 	}))
 	defer server.Close()
-	filter, err := scrapersOnly(&rest.Config{Host: server.URL}, server.Client())
+	filter, err := metricsOptions(options{metricsAuth: true}).FilterProvider(&rest.Config{Host: server.URL}, server.Client())
 	if err != nil {
 		t.Fatal(err)
 	}

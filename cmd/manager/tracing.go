@@ -24,26 +24,25 @@ import (
 )
 
 const (
-	// defaultCollectorPort is that of OTLP over gRPC.
+	// defaultCollectorPort is the standard port of OTLP over gRPC.
 	defaultCollectorPort = "4317"
-	// lastTraces bounds the time that sending the last traces may take at the shutdown.
+	// lastTraces limits the time for sending the remaining traces at shutdown.
 	lastTraces = 3 * time.Second
-	// faultPause is the time between two lines of log about traces that do not get through.
+	// faultPause is the time between two log lines about dropped traces.
 	faultPause = 10 * time.Minute
 )
 
-// tracingOptions are what the command line says about traces. All else is in the standard environment variables, which the SDK
-// reads by itself.
+// tracingOptions holds the flags about traces. The SDK reads all other settings from its standard environment variables.
 type tracingOptions struct {
-	// endpoint of the collector, nil for no traces.
+	// endpoint is the collector's URL, or nil for no traces.
 	endpoint *url.URL
 }
 
 func (o *tracingOptions) bind(flags *flag.FlagSet) {
 	flags.Func("otlp-traces-endpoint",
-		"URL of a collector that takes OTLP over gRPC, such as http://collector.observability:4317, which is told of each answered "+
-			"change how long that took and why; https:// is with TLS. Headers, certificates and sampling are set by the environment "+
-			"variables of OpenTelemetry. (default none, and no traces)",
+		"URL of a collector that takes OTLP over gRPC, such as http://collector.observability:4317; https:// uses TLS. "+
+			"KICK sends a trace for each change that it handles. OpenTelemetry's environment variables set headers, certificates "+
+			"and sampling. (default none, and no traces)",
 		func(text string) (err error) {
 			o.endpoint, err = parseCollector(text)
 			return err
@@ -79,8 +78,8 @@ func parseCollector(text string) (*url.URL, error) {
 	return &url.URL{Scheme: endpoint.Scheme, Host: net.JoinHostPort(endpoint.Hostname(), port)}, nil
 }
 
-// start begins to send traces, and returns how to tell them and how to send the last of them; with no endpoint neither does
-// anything. Whatever becomes of the collector, telling does not block: what cannot be sent is dropped.
+// start sets up the exporter. It returns the recorder of traces and a function that sends the remaining traces. Without an endpoint
+// both do nothing. Recording never blocks: the SDK drops traces that it cannot send.
 func (o tracingOptions) start(namespace string, log logr.Logger) (traces *report.Traces, flush func(), err error) {
 	if o.endpoint == nil {
 		return nil, func() {}, nil
@@ -107,24 +106,23 @@ func (o tracingOptions) start(namespace string, log logr.Logger) (traces *report
 	}, nil
 }
 
-// sparingly logs that traces do not get through, now and then.
+// sparingly logs dropped traces at most once per faultPause.
 func sparingly(log logr.Logger) func(error) {
 	sometimes := &rate.Sometimes{Interval: faultPause}
 	return func(err error) {
 		sometimes.Do(func() {
-			log.Info("traces were dropped; that others are too is not said for a while", "reason", err.Error())
+			log.Info("traces were dropped; further drops are not logged for a while", "reason", err.Error())
 		})
 	}
 }
 
-// terse is a log of the SDK without the values that the SDK adds. They are those of environment variables that it does not
-// understand, and so perhaps credentials.
+// terse drops the values from the SDK's error logs. They come from malformed environment variables and may hold credentials.
 type terse struct{ logr.LogSink }
 
 // Error implements logr.LogSink.
 func (t terse) Error(err error, message string, _ ...any) { t.LogSink.Error(err, message) }
 
-// tracedProcess is what the traces say about this process. The environment has the last word.
+// tracedProcess returns the attributes of this process. Environment variables override them.
 func tracedProcess(ctx context.Context, namespace string) (*resource.Resource, error) {
 	attributes := []attribute.KeyValue{
 		semconv.ServiceName("kick"), semconv.ServiceVersion(version), semconv.K8SNamespaceName(namespace),

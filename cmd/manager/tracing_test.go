@@ -3,7 +3,6 @@ package main
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"net"
 	"os"
 	"path/filepath"
@@ -57,7 +56,7 @@ func TestTheEndpointOfTheCollector(t *testing.T) {
 	}
 }
 
-// startCollector starts one that is stopped at the end of the test.
+// startCollector starts a collector and stops it at the end of the test.
 func startCollector(t *testing.T, options ...grpc.ServerOption) *collector.Collector {
 	t.Helper()
 	c, err := collector.Start(collector.Loopback, options...)
@@ -68,8 +67,8 @@ func startCollector(t *testing.T, options ...grpc.ServerOption) *collector.Colle
 	return c
 }
 
-// tell begins to send traces to an address, tells the given number of them, and sends the last.
-func tell(t *testing.T, endpoint string, log logr.Logger, count int) {
+// sendTraces sends a number of traces to the endpoint and flushes them.
+func sendTraces(t *testing.T, endpoint string, log logr.Logger, count int) {
 	t.Helper()
 	var o tracingOptions
 	var err error
@@ -80,12 +79,12 @@ func tell(t *testing.T, endpoint string, log logr.Logger, count int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tellOf(traces, count)
+	endRestarts(traces, count)
 	flush()
 }
 
-// tellOf has a number of restarts end.
-func tellOf(traces *report.Traces, count int) {
+// endRestarts records the end of a number of restarts.
+func endRestarts(traces *report.Traces, count int) {
 	at := metav1.NewMicroTime(time.Now())
 	for range count {
 		ended := &v1alpha1.KickRequest{
@@ -105,7 +104,7 @@ func TestWithoutAnEndpointThereAreNoTraces(t *testing.T) {
 	if traces != nil || err != nil {
 		t.Fatalf("%v, %v", traces, err)
 	}
-	tellOf(traces, 1) // Told to nobody.
+	endRestarts(traces, 1)
 	flush()
 }
 
@@ -115,12 +114,13 @@ func TestTracesSayWhichProcessSentThem(t *testing.T) {
 		want        map[string]string
 	}{
 		"outside of a Pod": {nil, map[string]string{
-			"service.name": "kick", "service.version": version, "k8s.namespace.name": "kick-system", "k8s.pod.name": "", "service.instance.id": "",
+			"service.name": "kick", "service.version": version, "k8s.namespace.name": "kick-system",
+			"k8s.pod.name": "", "service.instance.id": "",
 		}},
 		"in a Pod": {map[string]string{"POD_NAME": "kick-0"}, map[string]string{
 			"service.name": "kick", "k8s.pod.name": "kick-0", "service.instance.id": "kick-0",
 		}},
-		"as the environment has it": {
+		"with overrides from the environment": {
 			map[string]string{"OTEL_SERVICE_NAME": "restarts", "OTEL_RESOURCE_ATTRIBUTES": "k8s.cluster.name=blue"},
 			map[string]string{"service.name": "restarts", "k8s.cluster.name": "blue", "k8s.namespace.name": "kick-system"},
 		},
@@ -131,7 +131,7 @@ func TestTracesSayWhichProcessSentThem(t *testing.T) {
 				t.Setenv(variable, value)
 			}
 			c := startCollector(t)
-			tell(t, "http://"+c.Address(), quiet, 1)
+			sendTraces(t, "http://"+c.Address(), quiet, 1)
 			spans := c.Spans()
 			if len(spans) == 0 {
 				t.Fatal("no span came in")
@@ -145,22 +145,22 @@ func TestTracesSayWhichProcessSentThem(t *testing.T) {
 	}
 }
 
-func TestTheEnvironmentSetsWhatTheSDKReads(t *testing.T) {
+func TestTheEnvironmentConfiguresTheSDK(t *testing.T) {
 	t.Run("headers", func(t *testing.T) {
 		t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "authorization=Bearer%20t0k3n")
 		c := startCollector(t)
-		tell(t, "http://"+c.Address(), quiet, 1)
+		sendTraces(t, "http://"+c.Address(), quiet, 1)
 		if got := c.Requests()[0].Headers.Get("authorization"); len(got) != 1 || got[0] != "Bearer t0k3n" {
 			t.Errorf("the header is %q", got)
 		}
 	})
-	t.Run("headers that make no sense, which are logged without their values", func(t *testing.T) {
+	t.Run("invalid headers are logged without their values", func(t *testing.T) {
 		for headers, want := range map[string]string{
 			"authorization=Bearer%20t0k3n%2": "escape header value", "t0k3n": "parse headers", "authorization t0k3n=x": "parse headers",
 		} {
 			t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", headers)
 			c, log := startCollector(t), &lines{}
-			tell(t, "http://"+c.Address(), log.logger(), 1)
+			sendTraces(t, "http://"+c.Address(), log.logger(), 1)
 			if text := strings.Join(log.all(), "\n"); !strings.Contains(text, want) || strings.Contains(text, "t0k3n") {
 				t.Errorf("%s: the log says %q, want %q and no value", headers, text, want)
 			}
@@ -170,7 +170,7 @@ func TestTheEnvironmentSetsWhatTheSDKReads(t *testing.T) {
 		for sampler, want := range map[string]int{"always_on": 3 * 20, "always_off": 0} {
 			t.Setenv("OTEL_TRACES_SAMPLER", sampler)
 			c := startCollector(t)
-			tell(t, "http://"+c.Address(), quiet, 20)
+			sendTraces(t, "http://"+c.Address(), quiet, 20)
 			if got := len(c.Spans()); got != want {
 				t.Errorf("%s: %d spans, want %d", sampler, got, want)
 			}
@@ -178,24 +178,26 @@ func TestTheEnvironmentSetsWhatTheSDKReads(t *testing.T) {
 		t.Setenv("OTEL_TRACES_SAMPLER", "parentbased_traceidratio")
 		t.Setenv("OTEL_TRACES_SAMPLER_ARG", "0.5")
 		c := startCollector(t)
-		tell(t, "http://"+c.Address(), quiet, 200)
+		sendTraces(t, "http://"+c.Address(), quiet, 200)
 		if got := len(c.Spans()); got == 0 || got >= 3*200 || got%3 != 0 {
-			t.Errorf("%d spans, want those of some traces, and of these all", got)
+			t.Errorf("%d spans, want some traces, each with all its spans", got)
 		}
 	})
 	t.Run("certificates", func(t *testing.T) {
 		ours, client := issue(t, "localhost"), issue(t, "kick")
+		clients := x509.NewCertPool()
+		clients.AppendCertsFromPEM([]byte(client.authority))
 		c := startCollector(t, grpc.Creds(credentials.NewTLS(&tls.Config{
-			Certificates: []tls.Certificate{ours.certificate}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: poolOf(t, client.authority),
+			Certificates: []tls.Certificate{ours.certificate}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: clients,
 		})))
 		_, port, _ := net.SplitHostPort(c.Address())
 		endpoint := "https://localhost:" + port
 		t.Setenv("OTEL_EXPORTER_OTLP_TIMEOUT", "500") // Milliseconds, for the attempts that are refused.
 
 		refused := &lines{}
-		tell(t, endpoint, refused.logger(), 1)
+		sendTraces(t, endpoint, refused.logger(), 1)
 		if len(c.Requests()) != 0 || len(refused.all()) == 0 {
-			t.Errorf("a collector that nobody vouches for was told; the log says %q", refused.all())
+			t.Errorf("an untrusted collector received traces; the log says %q", refused.all())
 		}
 		folder := t.TempDir()
 		file := func(name, text string) string {
@@ -207,32 +209,12 @@ func TestTheEnvironmentSetsWhatTheSDKReads(t *testing.T) {
 		}
 		t.Setenv("OTEL_EXPORTER_OTLP_CERTIFICATE", file("ca.crt", ours.authority))
 		t.Setenv("OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE", file("tls.crt", client.authority))
-		t.Setenv("OTEL_EXPORTER_OTLP_CLIENT_KEY", file("tls.key", keyOf(t, client)))
-		tell(t, endpoint, quiet, 1)
+		t.Setenv("OTEL_EXPORTER_OTLP_CLIENT_KEY", file("tls.key", client.key))
+		sendTraces(t, endpoint, quiet, 1)
 		if len(c.Spans()) == 0 {
 			t.Error("no span came in over TLS")
 		}
 	})
-}
-
-// poolOf holds one authority.
-func poolOf(t *testing.T, authority string) *x509.CertPool {
-	t.Helper()
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM([]byte(authority)) {
-		t.Fatal("no certificate")
-	}
-	return pool
-}
-
-// keyOf is the key of a certificate, in PEM.
-func keyOf(t *testing.T, i issued) string {
-	t.Helper()
-	der, err := x509.MarshalPKCS8PrivateKey(i.certificate.PrivateKey)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 }
 
 // quiet is a log that nobody reads.
@@ -258,7 +240,7 @@ func (l *lines) all() []string {
 	return append([]string{}, l.text...)
 }
 
-func TestACollectorThatIsAwayHoldsNothingUpAndIsLoggedOnce(t *testing.T) {
+func TestAnUnreachableCollectorBlocksNothingAndIsLoggedOnce(t *testing.T) {
 	gone, err := collector.Start(collector.Loopback)
 	if err != nil {
 		t.Fatal(err)
@@ -268,7 +250,7 @@ func TestACollectorThatIsAwayHoldsNothingUpAndIsLoggedOnce(t *testing.T) {
 	t.Setenv("OTEL_BSP_MAX_QUEUE_SIZE", "8")
 	t.Setenv("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", "4")
 	log := &lines{}
-	tell(t, "http://"+gone.Address(), log.logger(), 1000) // Many more than there is room for.
+	sendTraces(t, "http://"+gone.Address(), log.logger(), 1000) // Far more than the queue holds.
 	dropped := 0
 	for _, line := range log.all() {
 		if strings.Contains(line, "traces were dropped") {

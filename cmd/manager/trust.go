@@ -20,15 +20,14 @@ import (
 //
 // +kubebuilder:rbac:groups=admissionregistration.k8s.io,resources=validatingwebhookconfigurations,verbs=get,resourceNames=kick
 
-// trust is the readiness check of the webhook's certificate. A certificate that was just issued is only worth something
-// once its CA has been entered into the registration of the webhooks, for which the API server calls them: a replica that
-// is ready before would have the first policy refused with an unknown authority.
+// trust checks that the webhooks' registration holds the CA of the served certificate. If a replica were ready earlier, the API server
+// would refuse the first policy with "unknown authority".
 type trust struct {
 	live          client.Reader
 	configuration string
 	address       string
-	// seen is set once everything was in order. From then on the certificate is the issuer's concern, and taking a
-	// replica that answers out of service would help nobody.
+	// seen is set once the check has passed. After that the issuer maintains the certificate, and taking a working replica out of
+	// service would not help.
 	seen atomic.Bool
 }
 

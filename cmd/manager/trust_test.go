@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
 
-// registration is one that calls a Service of KICK's own namespace.
+// registration returns a webhook configuration that calls a Service in KICK's namespace.
 func registration(bundle string) *admissionv1.ValidatingWebhookConfiguration {
 	return &admissionv1.ValidatingWebhookConfiguration{
 		ObjectMeta: metav1.ObjectMeta{Name: "kick"},

@@ -85,7 +85,7 @@ func (i *installation) unchecked() bool { return i != nil && i.arguments["webhoo
 
 // gitOps says where the objects of Argo CD and Flux are.
 func (i *installation) gitOps() owner.Options {
-	planes := []string{"argocd"} // as in the manager's options
+	planes := []string{owner.DefaultArgoCDNamespace}
 	if i != nil {
 		if _, said := i.arguments["argocd-namespaces"]; said {
 			planes = i.list("argocd-namespaces") // The chart may say that there are none.

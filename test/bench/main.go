@@ -44,7 +44,8 @@ func parseOptions(arguments []string) (options, error) {
 	flags.IntVar(&o.release, "release-bytes", 50<<10,
 		"How large the release records of Helm are. KICK does not read them; the API server and etcd hold them.")
 	flags.StringVar(&o.manager, "manager", "../../bin/manager", "The manager binary to measure. It has to accept this chart's flags.")
-	flags.Func("phases", "The phases to run, separated by commas: "+strings.Join(phaseNames(), ", ")+". (default all but the optional ones)",
+	flags.Func("phases", "The phases to run, separated by commas: "+strings.Join(phaseNames(), ", ")+
+		". By default all run but the optional ones.",
 		func(text string) error {
 			for name := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' }) {
 				if !slices.Contains(phaseNames(), name) {

@@ -25,7 +25,8 @@ func (b *bench) bytes(ctx context.Context) error {
 	}
 	more := base64.StdEncoding.EncodeToString(make([]byte, b.shape.ReleaseBytes))
 	mark := b.bed.Audit().Mark()
-	if err := parallel(ctx, len(releases), func(i int) error { return b.patch(ctx, releases[i], `{"data":{"more":%q}}`, more) }); err != nil {
+	err = parallel(ctx, len(releases), func(i int) error { return b.patch(ctx, releases[i], `{"data":{"more":%q}}`, more) })
+	if err != nil {
 		return fmt.Errorf("double the release records: %w", err)
 	}
 	traffic, err := b.calm(ctx, mark)

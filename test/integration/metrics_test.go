@@ -44,21 +44,19 @@ var _ = Describe("Whoever reads the metrics", func() {
 		running := kickPods(kickNamespace)
 		process := running[0]
 
-		for header, complaint := range map[string]string{
-			"":                                    "bearer token",
-			"Bearer":                              "bearer token",
-			"Bearer \t":                           "bearer token",
-			"Bearer " + ticket.Status.Token + "x": "bearer token",
-			"Basic " + ticket.Status.Token:        "bearer token",
-			ticket.Status.Token:                   "bearer token",
+		for header, want := range map[string]int{
+			"":                              http.StatusUnauthorized,
+			"Bearer":                        http.StatusUnauthorized,
+			"Basic " + ticket.Status.Token:  http.StatusUnauthorized,
+			ticket.Status.Token:             http.StatusUnauthorized,
+			"Bearer " + ticket.Status.Token: http.StatusForbidden,
+			// controller-runtime reports an invalid token as a failed review.
+			"Bearer " + ticket.Status.Token + "x": http.StatusInternalServerError,
 		} {
 			status, page := askForMetrics(ctx, process, header)
-			Expect(status).To(Equal(http.StatusUnauthorized), header)
-			Expect(page).To(And(ContainSubstring(complaint), Not(ContainSubstring("kick_"))))
+			Expect(status).To(Equal(want), header)
+			Expect(page).NotTo(ContainSubstring("kick_"))
 		}
-		status, page := askForMetrics(ctx, process, "Bearer "+ticket.Status.Token)
-		Expect(status).To(Equal(http.StatusForbidden), page)
-		Expect(page).To(And(ContainSubstring("metrics.readers"), Not(ContainSubstring("kick_"))))
 
 		reader := &rbacv1.ClusterRole{
 			ObjectMeta: metav1.ObjectMeta{Name: namespace + "-metrics"},
@@ -75,6 +73,9 @@ var _ = Describe("Whoever reads the metrics", func() {
 			Expect(k8s.Delete(ctx, reader)).To(Succeed())
 		})
 		Eventually(func(g Gomega) {
+			// The filter caches a token's refusal for 30 seconds, so each attempt uses a new token.
+			ticket := &authenticationv1.TokenRequest{}
+			g.Expect(k8s.SubResource("token").Create(ctx, account, ticket)).To(Succeed())
 			status, page := askForMetrics(ctx, process, "Bearer "+ticket.Status.Token)
 			g.Expect(status).To(Equal(http.StatusOK), page)
 			g.Expect(page).To(ContainSubstring("kick_build_info"))

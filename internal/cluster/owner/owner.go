@@ -31,6 +31,9 @@ type Options struct {
 	LocalDestinations []string
 }
 
+// DefaultArgoCDNamespace is the namespace of Argo CD's control plane, unless a flag names others.
+const DefaultArgoCDNamespace = "argocd"
+
 // liveTimeout bounds one call of Live.
 const liveTimeout = 10 * time.Second
 
