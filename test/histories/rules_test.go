@@ -1,4 +1,4 @@
-package properties_test
+package histories
 
 import (
 	"maps"
@@ -9,35 +9,15 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// windows of the model are simple enough to be checked by arithmetic.
-type windows int
-
-const (
-	noWindows windows = iota
-	allowFour         // open for the first four of every ten minutes
-	denyFive          // closed for the first five of every fifteen
-	allowAndDeny
-	unreadable
+// The windows of the model are simple enough to check by arithmetic.
+var (
+	allowFour  = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "*/10 * * * *", Duration: "4m"}
+	denyFive   = v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "*/15 * * * *", Duration: "5m"}
+	unreadable = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "always", Duration: "1h"}
 )
-
-func (v windows) schedule() v1alpha1.Schedule {
-	allow := v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "*/10 * * * *", Duration: "4m"}
-	deny := v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "*/15 * * * *", Duration: "5m"}
-	switch v {
-	case allowFour:
-		return v1alpha1.Schedule{Windows: []v1alpha1.Window{allow}}
-	case denyFive:
-		return v1alpha1.Schedule{Windows: []v1alpha1.Window{deny}}
-	case allowAndDeny:
-		return v1alpha1.Schedule{Windows: []v1alpha1.Window{allow, deny}}
-	case unreadable:
-		return v1alpha1.Schedule{Windows: []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "always", Duration: "1h"}}}
-	default:
-		return v1alpha1.Schedule{}
-	}
-}
 
 // open is the truth about a schedule of the model.
 func open(s v1alpha1.Schedule, at time.Time) bool {
@@ -45,7 +25,7 @@ func open(s v1alpha1.Schedule, at time.Time) bool {
 	allowing, allowed, denied := false, false, false
 	for _, w := range s.Windows {
 		switch {
-		case w.Cron == "always":
+		case w == unreadable:
 			return false
 		case w.Kind == v1alpha1.WindowAllow:
 			allowing, allowed = true, minute%10 < 4
@@ -69,10 +49,10 @@ func matches(selector *metav1.LabelSelector, labels map[string]string) bool {
 }
 
 // rulesFor picks those that act, else the dry runs, else the suspended ones.
-func rulesFor(policies map[string]*v1alpha1.KickPolicy, labels map[string]string) rules {
+func rulesFor(objects store, labels map[string]string) rules {
 	var acting, dry, suspended rules
-	for _, name := range slices.Sorted(maps.Keys(policies)) {
-		p := policies[name]
+	for _, object := range objects.all("KickPolicy") {
+		p := object.(*v1alpha1.KickPolicy)
 		switch {
 		case !matches(&p.Spec.Discovery.WorkloadSelector, labels):
 		case p.Spec.Suspend:
@@ -93,7 +73,7 @@ func rulesFor(policies map[string]*v1alpha1.KickPolicy, labels map[string]string
 	}
 }
 
-// act tells whether the rules restart anything at all.
+// act reports whether the rules restart anything at all.
 func (r rules) act() bool { return len(r) > 0 && !r[0].Spec.Suspend && !r[0].Spec.DryRun }
 
 func (r rules) open(at time.Time) bool {
@@ -109,7 +89,7 @@ func (r rules) admits(labels map[string]string) bool {
 	return slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return admits(p, labels) })
 }
 
-// byKey tells whether only the keys that are read count.
+// byKey reports whether only the keys that are read count.
 func (r rules) byKey(labels map[string]string) bool {
 	return !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool {
 		return admits(p, labels) && p.Spec.Discovery.Granularity != v1alpha1.GranularityKey
@@ -130,7 +110,7 @@ func (r rules) deadline() time.Duration {
 	if d := r.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.RolloutDeadline }); d > 0 {
 		return d
 	}
-	return settings.RolloutDeadline
+	return rollout.DefaultDeadline
 }
 
 // part is what counts of a content.

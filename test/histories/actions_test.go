@@ -1,4 +1,4 @@
-package properties_test
+package histories
 
 import (
 	"maps"
@@ -6,26 +6,21 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/request"
 )
 
 // action draws what is to happen and returns it, to be done now or between two writes of the manager.
 type action func(*rapid.T) func()
 
-func requestName(key workloadKey) string { return request.Name(key.kind, key.name) }
-
 // actions are all that may happen.
 func (m *machine) actions() map[string]action {
 	all := map[string]action{
 		"wait": m.wait, "kill": m.kill, "interpose": m.interpose, "second leader": m.secondLeader, "clock": m.clock,
-		"policy": m.policy, "remove policy": m.removePolicy, "deny": m.deny, "forget request": m.forgetRequest, "ask": m.ask, "rush": m.rush,
+		"policy": m.policy, "remove policy": m.removePolicy, "deny": m.deny, "forget request": m.forgetRequest, "ask": m.ask,
 		"replace workload": m.replaceWorkload, "relabel workload": m.relabelWorkload, "strategy": m.strategy, "pace": m.pace,
-		"owner": m.owner, "orphan": m.orphan,
+		"owner": m.owner, "orphan": m.orphan, "late write": m.lateWrite,
 	}
 	maps.Copy(all, m.events())
 	return all
@@ -46,15 +41,15 @@ func (m *machine) workload(t *rapid.T) *workload {
 }
 
 func (m *machine) wait(t *rapid.T) func() {
-	seconds := rapid.SampledFrom([]int{1, 10, 65, 130, 900, 4000}).Draw(t, "seconds")
+	seconds := oneOf(t, "seconds", 1, 10, 65, 130, 900, 4000)
 	return func() { m.c.pass(time.Duration(seconds) * time.Second) }
 }
 
 // edit changes the content of a source: a key anew, a key less, or all as it was before.
 func (m *machine) edit(t *rapid.T) func() {
 	name := rapid.SampledFrom(allSources).Draw(t, "source")
-	key := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "key")
-	how := rapid.SampledFrom([]string{"set", "set", "set", "remove", "back"}).Draw(t, "how")
+	key := oneOf(t, "key", "a", "b", "c")
+	how := oneOf(t, "how", "set", "set", "set", "remove", "back")
 	return func() {
 		history := m.c.history[name]
 		data := maps.Clone(history[len(history)-1].data)
@@ -168,7 +163,7 @@ func (m *machine) pauseOrResume(t *rapid.T) func() {
 
 func (m *machine) strategy(t *rapid.T) func() {
 	w := m.workload(t)
-	spec := m.drawSpec(t, w.key.kind)
+	spec := drawSpec(t, w.key.kind)
 	return func() {
 		w.respec(func(s *workloadSpec) { s.onDelete, s.partition = spec.onDelete, spec.partition })
 	}
@@ -176,7 +171,7 @@ func (m *machine) strategy(t *rapid.T) func() {
 
 func (m *machine) pace(t *rapid.T) func() {
 	w := m.workload(t)
-	pace := m.drawPace(t)
+	pace := drawPace(t)
 	return func() { w.pace = pace }
 }
 
@@ -190,7 +185,7 @@ func (m *machine) stripStamp(t *rapid.T) func() {
 
 func (m *machine) foreignStamp(t *rapid.T) func() {
 	w := m.workload(t)
-	how := rapid.SampledFrom([]string{"kubectl", "2100-01-01T00:00:00Z", "yesterday"}).Draw(t, "stamp")
+	how := oneOf(t, "stamp", "kubectl", "2100-01-01T00:00:00Z", "yesterday")
 	return func() {
 		stamp := how
 		if how == "kubectl" {
@@ -202,18 +197,18 @@ func (m *machine) foreignStamp(t *rapid.T) func() {
 }
 
 func (m *machine) policy(t *rapid.T) func() {
-	p := m.drawPolicy(t, rapid.SampledFrom([]string{"first", "first", "second"}).Draw(t, "name"))
-	return func() { m.c.putPolicy(p) }
+	name, spec := oneOf(t, "name", "first", "first", "second"), drawPolicy(t)
+	return func() { m.c.editPolicy(name, func(p *v1alpha1.KickPolicySpec) { *p = spec }) }
 }
 
 func (m *machine) removePolicy(t *rapid.T) func() {
-	name := rapid.SampledFrom([]string{"first", "second", "second"}).Draw(t, "name")
+	name := oneOf(t, "name", "first", "second", "second")
 	return func() { m.c.deletePolicy(name) }
 }
 
 func (m *machine) relabelWorkload(t *rapid.T) func() {
 	w := m.workload(t)
-	labels := map[string]string{"app": rapid.SampledFrom([]string{"web", "web", "other"}).Draw(t, "app")}
+	labels := map[string]string{"app": oneOf(t, "app", "web", "web", "other")}
 	return func() {
 		w.labels, w.bornFresh = labels, false
 		w.moved()
@@ -222,7 +217,7 @@ func (m *machine) relabelWorkload(t *rapid.T) func() {
 
 func (m *machine) replaceWorkload(t *rapid.T) func() {
 	w := m.workload(t)
-	spec, pace := m.drawSpec(t, w.key.kind), m.drawPace(t)
+	spec, pace := drawSpec(t, w.key.kind), drawPace(t)
 	return func() {
 		m.c.destroy(w)
 		m.c.create(w.key, spec, pace)
@@ -233,7 +228,7 @@ func (m *machine) replaceWorkload(t *rapid.T) func() {
 func (m *machine) orphan(t *rapid.T) func() {
 	w := m.workload(t)
 	image := rapid.IntRange(0, 3).Draw(t, "image")
-	away := time.Duration(rapid.SampledFrom([]int{0, 400, 3000}).Draw(t, "away")) * time.Millisecond
+	away := millis(t, "away", 0, 400, 3000)
 	return func() {
 		if m.c.workloads[w.key] != w {
 			return
@@ -255,28 +250,26 @@ func (m *machine) deny(t *rapid.T) func() {
 	return func() { m.c.denies = denies }
 }
 
-// forgetRequest is somebody who deletes a request.
+// forgetRequest deletes a request.
 func (m *machine) forgetRequest(t *rapid.T) func() {
-	name := requestName(m.workload(t).key)
+	key := m.workload(t).key
 	return func() {
-		if m.c.requests[name] != nil {
-			m.c.deleteRequest(name)
-		}
+		m.judge.tell("the request of %s is deleted", key)
+		m.c.drop(requestAddress(key))
 	}
 }
 
 // ask is a person who asks for a restart.
 func (m *machine) ask(t *rapid.T) func() {
 	w, override := m.workload(t), rapid.Bool().Draw(t, "override")
-	by := rapid.SampledFrom([]string{"alice", "alice", "bob"}).Draw(t, "by")
-	ahead := time.Duration(rapid.SampledFrom([]int{0, 0, 0, 1300, -1300, 1900}).Draw(t, "ahead")) * time.Millisecond
+	by := oneOf(t, "by", "alice", "alice", "bob")
+	ahead := millis(t, "ahead", 0, 0, 0, 1300, -1300, 1900)
 	return func() {
-		name := requestName(w.key)
 		wish := &v1alpha1.KickRequest{}
-		if present := m.c.requests[name]; present != nil {
+		if present := m.c.objects.request(w.key); present != nil {
 			wish = present.DeepCopy()
 		} else {
-			wish.Name, wish.UID = name, types.UID(m.c.id())
+			wish.Namespace, wish.Name = namespace, requestAddress(w.key).name
 			wish.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: w.key.kind, Name: w.key.name, UID: w.uid}
 		}
 		at := metav1.NewMicroTime(m.c.now.Add(ahead)) // by the clock of who asks
@@ -287,16 +280,29 @@ func (m *machine) ask(t *rapid.T) func() {
 		wish.Generation++
 		wish.Spec.Manual = &v1alpha1.ManualRestart{RequestedAt: at, RequestedBy: by, Override: override}
 		w.bornFresh = false
-		m.c.storeRequest(wish)
+		m.c.put(wish)
 	}
 }
 
-// between arms something to happen before one of the next writes of a manager.
-func between(leader *manager, writes int, do func()) {
-	leader.beforeWrite = func(string) {
-		if writes--; writes == 0 {
-			leader.beforeWrite = nil
+// atCall returns a hook that acts at its nth call.
+func atCall(n int, do func()) func() {
+	return func() {
+		if n--; n == 0 {
 			do()
+		}
+	}
+}
+
+// lateWrite delays one of the next writes of a manager on its way to the API server.
+func (m *machine) lateWrite(t *rapid.T) func() {
+	writes, delay := rapid.IntRange(1, 4).Draw(t, "writes"), millis(t, "delay", 30, 1500, 25000)
+	return func() {
+		if len(m.c.managers) > 0 {
+			leader := m.c.managers[0]
+			leader.beforeWrite = atCall(writes, func() {
+				m.judge.tell("a write of %s takes %s", leader, delay)
+				leader.stall(delay)
+			})
 		}
 	}
 }
@@ -309,7 +315,7 @@ func (m *machine) interpose(t *rapid.T) func() {
 	event := events[name](t)
 	return func() {
 		for _, leader := range m.c.managers {
-			between(leader, writes, event)
+			leader.beforeWrite = atCall(writes, event)
 		}
 	}
 }
@@ -317,8 +323,8 @@ func (m *machine) interpose(t *rapid.T) func() {
 // kill lets a manager die at one of its next writes, or now; another one follows. The ledger may be lost on the way.
 func (m *machine) kill(t *rapid.T) func() {
 	writes := rapid.IntRange(0, 5).Draw(t, "writes")
-	down := time.Duration(rapid.SampledFrom([]int{0, 3, 45, 1200}).Draw(t, "down")) * time.Second
-	latency, skew := m.drawLatency(t), m.drawSkew(t)
+	down := time.Duration(oneOf(t, "down", 0, 3, 45, 1200)) * time.Second
+	latency, skew := drawLatency(t), drawSkew(t)
 	loss := rapid.IntRange(0, 9).Draw(t, "ledger is lost") == 0
 	return func() {
 		if len(m.c.managers) == 0 {
@@ -326,27 +332,25 @@ func (m *machine) kill(t *rapid.T) func() {
 		}
 		victim := m.c.managers[0]
 		die := func() {
-			victim.dead = true
-			m.c.agenda.add(m.c.now.Add(down), func() {
+			victim.stop()
+			m.c.after(down, func() {
 				if loss && len(m.c.managers) == 0 {
-					m.c.ledger = ledger{version: m.c.nextVersion(), records: map[deps.Source]remembered{}}
-					m.judge.scopeChanged()
+					m.c.loseLedger()
 				}
 				m.c.startManager(latency, skew)
 			})
 		}
 		if writes > 0 {
-			between(victim, writes, die)
+			victim.beforeWrite = atCall(writes, die)
 			return
 		}
 		die()
-		victim.stop()
 	}
 }
 
 // secondLeader starts another manager that believes to lead, or ends all but one.
 func (m *machine) secondLeader(t *rapid.T) func() {
-	latency, skew := m.drawLatency(t), m.drawSkew(t)
+	latency, skew := drawLatency(t), drawSkew(t)
 	return func() {
 		switch {
 		case len(m.c.managers) == 1:
@@ -359,10 +363,11 @@ func (m *machine) secondLeader(t *rapid.T) func() {
 
 // clock sets the local clock of a manager, and how late its watches are.
 func (m *machine) clock(t *rapid.T) func() {
-	latency, skew := m.drawLatency(t), m.drawSkew(t)
+	latency, skew := drawLatency(t), drawSkew(t)
 	return func() {
 		for _, leader := range m.c.managers {
 			leader.latency, leader.skew = latency, skew
+			m.judge.tell("%s has latency %s, skew %s", leader, latency, skew)
 		}
 	}
 }

@@ -1,9 +1,10 @@
-package properties_test
+package histories
 
 import (
 	"slices"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -11,15 +12,15 @@ import (
 
 // explained checks that an explanation, which looks at all evidence whether or not the decision needs it, says the same as
 // the decision: it is what the kubectl plugin shows.
-func (j *judge) explained(d decision) {
+func (j *judge) explained(d *decision) {
 	facts, complete := d.completed()
 	if !complete {
 		return
 	}
-	explanation := request.Explain(d.present.Status, facts, d.m.settings, d.now)
-	decided, shown := d.step, explanation.Step
+	explanation := request.Explain(d.Request.Status, facts, d.Settings, d.Now)
+	decided, shown := d.Step, explanation.Step
 	if shown.Status.Phase != decided.Status.Phase || reasonOf(&shown.Status) != reasonOf(&decided.Status) || shown.Stamp != decided.Stamp {
-		evidence := d.facts.Evidence
+		evidence := d.Facts.Evidence
 		if evidence.Rollout.Leaving && !evidence.PodsRead && shown.Status.Phase == v1alpha1.PhaseSucceeded {
 			return // Whether those lack anything that shut down is looked at later.
 		}
@@ -36,7 +37,7 @@ func (j *judge) explained(d decision) {
 	j.explainedEvidence(d, explanation)
 }
 
-// fulfilled tells whether the Pods have started since a person asked for a restart.
+// fulfilled reports whether the Pods have started since a person asked for a restart.
 func fulfilled(explanation request.Explanation) bool {
 	return slices.ContainsFunc(explanation.Evidence, func(line freshness.Line) bool {
 		return line.Kind == v1alpha1.Manual && line.Proof != freshness.Unproven
@@ -45,36 +46,36 @@ func fulfilled(explanation request.Explanation) bool {
 
 // completed are the facts of a decision with the evidence that it did not ask for. It reports false if the workload is not
 // what it was.
-func (d decision) completed() (request.Facts, bool) {
-	live, facts := d.m.c.workloads[d.w.key], d.facts
-	if live == nil || live.uid != d.w.uid || live.generation != d.w.generation {
+func (d *decision) completed() (request.Facts, bool) {
+	facts, inspection := d.Facts, (&workloads.Client{Live: d.m.c}).Inspect(d.Workload)
+	if d.w.generation != d.Workload.Generation() {
 		return facts, false
 	}
 	if !facts.Evidence.RevisionRead {
-		facts.Evidence.Revision, facts.Evidence.RevisionRead = d.w.revision(live), true
+		facts.Evidence.Revision, facts.Evidence.RevisionRead = must(inspection.Revision(silent)), true
 	}
 	if !facts.Evidence.Rollout.Complete && facts.Stragglers == nil {
-		facts.Stragglers = d.w.stragglers(live, facts.Evidence.Revision)
+		facts.Stragglers = must(inspection.Stragglers(silent, facts.Evidence.Revision))
 	}
 	if !facts.Evidence.PodsRead {
-		facts.Evidence.Pods, facts.Evidence.PodsRead = live.evidence(), true
+		facts.Evidence.Pods, facts.Evidence.PodsRead = must(inspection.Pods(silent)), true
 	}
 	return facts, true
 }
 
 // explainedGate: the link that the status names is among those shown as closed, and no restart is made past one.
-func (j *judge) explainedGate(d decision, explanation request.Explanation) {
+func (j *judge) explainedGate(d *decision, explanation request.Explanation) {
 	var closed []string
 	for _, link := range explanation.Gate {
 		if link.Block != nil {
 			closed = append(closed, link.Block.Reason)
 		}
 	}
-	held := d.step.Status.Gate
+	held := d.Step.Status.Gate
 	switch {
 	case held != nil && !slices.Contains(closed, held.Reason):
 		j.fail("%s is held by %s, and %v are shown as closed", d.w.key, held.Reason, closed)
-	case d.step.Stamp != "" && len(closed) > 0 && !d.decidedBefore():
+	case d.Step.Stamp != "" && len(closed) > 0 && !d.decidedBefore():
 		j.fail("%s is restarted, and %v are shown as closed", d.w.key, closed)
 	}
 	if len(explanation.Gate) != len(gate.Links(gate.Input{})) {
@@ -82,23 +83,23 @@ func (j *judge) explainedGate(d decision, explanation request.Explanation) {
 	}
 }
 
-// decidedBefore tells whether the stamp of a decision was on record already: it is written whatever the gate has become.
-func (d decision) decidedBefore() bool {
-	current := d.present.Status.CurrentRollout
-	return d.present.Status.Phase == v1alpha1.PhaseExecuting && current != nil && current.Stamp == d.step.Stamp
+// decidedBefore reports whether the stamp of a decision was on record already: it is written whatever the gate has become.
+func (d *decision) decidedBefore() bool {
+	current := d.Request.Status.CurrentRollout
+	return d.Request.Status.Phase == v1alpha1.PhaseExecuting && current != nil && current.Stamp == d.Step.Stamp
 }
 
 // explainedEvidence: what is judged is what the lines say.
-func (j *judge) explainedEvidence(d decision, explanation request.Explanation) {
-	if !d.facts.Evidence.Rollout.Complete {
+func (j *judge) explainedEvidence(d *decision, explanation request.Explanation) {
+	if !d.Facts.Evidence.Rollout.Complete {
 		return // Over a rollout that is stuck the template is judged, not the Pods.
 	}
-	reason := reasonOf(&d.step.Status)
+	reason := reasonOf(&d.Step.Status)
 	fresh := reason == v1alpha1.ReasonAlreadyFresh || reason == v1alpha1.ReasonSucceeded
-	switch justEnded := !d.present.Status.Phase.Terminal() && d.step.Status.Phase.Terminal(); {
+	switch justEnded := !d.Request.Status.Phase.Terminal() && d.Step.Status.Phase.Terminal(); {
 	case justEnded && fresh && explanation.Stale:
 		j.fail("%s ends in %s, and is shown as stale: %+v", d.w.key, reason, explanation.Evidence)
-	case d.step.Stamp != "" && !explanation.Stale:
+	case d.Step.Stamp != "" && !explanation.Stale:
 		j.fail("%s is restarted, and is shown as fresh: %+v", d.w.key, explanation.Evidence)
 	}
 	for _, line := range explanation.Evidence {

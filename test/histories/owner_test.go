@@ -1,16 +1,15 @@
-package properties_test
+package histories
 
 import (
+	"context"
 	"time"
 
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
-
-// namespace of everything.
-const namespace = "shop"
 
 // reconciling is the state of the Kustomization that deploys a workload.
 type reconciling struct {
@@ -23,8 +22,8 @@ type reconciling struct {
 var inSync = reconciling{ready: "True"}
 
 // owned is what Flux says about a workload whose Kustomization is in a state.
-func (s *snapshot) owned(state reconciling) gitops.Facts {
-	target := gitops.Workload{Kind: s.key.kind, Namespace: namespace, Name: s.key.name}
+func owned(key workloadKey, state reconciling) gitops.Facts {
+	target := gitops.Workload{Kind: key.kind, Namespace: namespace, Name: key.name}
 	facts := gitops.Facts{Workload: target, Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Readable}}}
 	facts.ArgoCD.Presence = gitops.Absent
 	if !state.absent {
@@ -44,20 +43,25 @@ func (c *cluster) reconcile(key workloadKey, state reconciling) {
 	for _, m := range c.managers {
 		m.hear("owners", func() {
 			m.owners[key] = state
-			m.wakeWorkload(key)
+			m.restarts.Add(key.queued())
 		})
 	}
 }
 
-// asksFlux tells whether a policy that decides about a workload waits for Flux.
-func (g *gathering) asksFlux() bool { return len(g.facts.Scope.Providers()) > 0 }
+// flux stands in for the manager's reader of GitOps objects.
+type flux struct{ m *manager }
 
-// askOwners takes what a cache, or the API server, says about the owner.
-func (g *gathering) askOwners(states map[workloadKey]reconciling) {
-	g.facts.Owners = gitops.Facts{}
-	if g.asksFlux() {
-		g.facts.Owners = g.w.owned(states[g.w.key])
-	}
+func (f flux) Facts(_ context.Context, w *workloads.Workload, _ []v1alpha1.GitOpsProvider) gitops.Facts {
+	return owned(keyOf(w.Key), f.m.owners[keyOf(w.Key)])
+}
+
+func (f flux) Live(_ context.Context, cached gitops.Facts) (gitops.Facts, error) {
+	key := workloadKey{cached.Workload.Kind, cached.Workload.Name}
+	return owned(key, f.m.c.owners[key]), nil
+}
+
+func (flux) Presence(context.Context, v1alpha1.GitOpsProvider) gitops.Presence {
+	return gitops.Readable
 }
 
 // owner lets Flux work, fail, rest or go.
@@ -66,10 +70,10 @@ func (m *machine) owner(t *rapid.T) func() {
 	state := rapid.SampledFrom([]reconciling{
 		inSync, inSync, {ready: "Unknown"}, {ready: "False"}, {ready: "True", suspended: true}, {absent: true}, {ready: "True", remote: true},
 	}).Draw(t, "state")
-	lasts := time.Duration(rapid.SampledFrom([]int{1, 40, 4000}).Draw(t, "lasts")) * time.Second
+	lasts := time.Duration(oneOf(t, "lasts", 1, 40, 4000)) * time.Second
 	return func() {
 		m.c.reconcile(w.key, state)
-		m.c.agenda.add(m.c.now.Add(lasts), func() {
+		m.c.after(lasts, func() {
 			if m.c.owners[w.key] == state {
 				m.c.reconcile(w.key, inSync)
 			}

@@ -1,10 +1,10 @@
-package properties_test
+package histories
 
 import (
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
@@ -45,7 +45,7 @@ type use struct {
 // environment tells what is read when the container starts from what is read from files.
 func (u use) environment() bool { return u.way == envFrom || u.way == envKey }
 
-// files tells whether it is read from files that the kubelet has written.
+// files reports whether it is read from files that the kubelet has written.
 func (u use) files() bool { return !u.environment() && u.way != unmounted }
 
 // keys are those that are read, nil for all.
@@ -56,7 +56,7 @@ func (u use) keys() []string {
 	return []string{u.key}
 }
 
-// required tells whether the container does not start without the source. The kubelet leaves a volume out that no container mounts.
+// required reports whether the container does not start without the source. The kubelet leaves a volume out that no container mounts.
 func (u use) required() bool { return !u.optional && u.way != unmounted }
 
 // requiredKey is the key without which the container does not start, empty for none.
@@ -80,7 +80,9 @@ var shapes = []shape{
 	{apps: []string{"app", "side"}, uses: []use{{"app", db, envKey, "a", false}, {"side", cfg, wholeVolume, "", false}}},
 	{apps: []string{"app"}, uses: []use{{"app", db, wholeVolume, "", false}, {"app", cfg, envFrom, "", true}}},
 	{inits: []string{"init"}, apps: []string{"app"}, uses: []use{{"init", db, envFrom, "", false}, {"app", cfg, volumeItem, "a", false}}},
-	{apps: []string{"app", "side"}, uses: []use{{"app", db, envKey, "a", true}, {"side", db, envKey, "b", true}, {"side", mail, subPath, "a", false}}},
+	{apps: []string{"app", "side"}, uses: []use{
+		{"app", db, envKey, "a", true}, {"side", db, envKey, "b", true}, {"side", mail, subPath, "a", false},
+	}},
 	{apps: []string{"app", "side"}, uses: []use{
 		{"app", db, projected, "", false}, {"side", db, projected, "", false}, {"app", mail, projected, "b", true},
 	}},
@@ -89,13 +91,7 @@ var shapes = []shape{
 	{apps: []string{"app"}},
 }
 
-func (s shape) containers() []string {
-	var all []string
-	for _, names := range [][]string{s.inits, s.sidecars, s.apps} {
-		all = append(all, names...)
-	}
-	return all
-}
+func (s shape) containers() []string { return slices.Concat(s.inits, s.sidecars, s.apps) }
 
 // usesOf lists what the template reads of a source.
 func (s shape) usesOf(source deps.Source) []use {
@@ -138,19 +134,15 @@ type templateID struct {
 	stamp string
 }
 
-// digested is the Pod template as a cache keeps it, as far as it is compared with others.
-func (id templateID) digested() corev1.PodTemplateSpec {
-	return corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{ResourceVersion: fmt.Sprintf("template/%+v", id)}}
-}
-
-// pullsAlways tells whether images are pulled before each run of a container.
+// pullsAlways reports whether images are pulled before each run of a container.
 func (id templateID) pullsAlways() bool { return id.image%2 == 1 }
 
 // template makes the Pod template.
-func (id templateID) template() *corev1.PodTemplateSpec {
+func (w *workload) template() corev1.PodTemplateSpec {
+	id := w.spec.id
 	s := shapes[id.shape]
-	template := &corev1.PodTemplateSpec{}
-	template.Labels = map[string]string{"app": "web"}
+	template := corev1.PodTemplateSpec{}
+	template.Labels = w.podLabels()
 	if id.stamp != "" {
 		template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: id.stamp}
 	}
@@ -225,22 +217,13 @@ func (u use) volume() corev1.VolumeSource {
 	name := corev1.LocalObjectReference{Name: u.source.Name}
 	secret := u.source.Kind == v1alpha1.Secret
 	switch {
-	case u.way == projected && secret:
+	case u.way == projected: // No shape projects a ConfigMap.
 		return corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: []corev1.VolumeProjection{
 			{Secret: &corev1.SecretProjection{LocalObjectReference: name, Items: items, Optional: &u.optional}},
-		}}}
-	case u.way == projected:
-		return corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: []corev1.VolumeProjection{
-			{ConfigMap: &corev1.ConfigMapProjection{LocalObjectReference: name, Items: items, Optional: &u.optional}},
 		}}}
 	case secret:
 		return corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: name.Name, Items: items, Optional: &u.optional}}
 	default:
 		return corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: name, Items: items, Optional: &u.optional}}
 	}
-}
-
-// selector is that of every workload.
-func selector() *metav1.LabelSelector {
-	return &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 }

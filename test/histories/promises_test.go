@@ -1,9 +1,8 @@
-package properties_test
+package histories
 
 import (
-	"encoding/json"
-	"reflect"
-	"strings"
+	"bytes"
+	"slices"
 	"testing"
 	"time"
 
@@ -28,21 +27,21 @@ type scene struct {
 	w *workload
 }
 
-func newScene(t *testing.T, kind v1alpha1.WorkloadKind) *scene {
-	j := newJudge(t)
-	s := &scene{T: t, c: newCluster(j), j: j}
+func newScene(t *testing.T, kind v1alpha1.WorkloadKind, seed uint64) *scene {
+	c := newCluster(t, seed)
+	s := &scene{T: t, c: c, j: c.judge}
 	s.c.write(db, map[string]string{"a": contentMark + "-1"})
 	s.c.pass(time.Minute)
 	s.w = s.c.create(workloadKey{kind, "web"}, workloadSpec{replicas: 3}, brisk)
 	s.c.pass(time.Minute)
-	s.c.putPolicy(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}})
+	s.c.editPolicy("all", func(*v1alpha1.KickPolicySpec) {})
 	return s
 }
 
 // inEveryKind runs a scene once for each kind of workload.
 func inEveryKind(t *testing.T, play func(*scene)) {
 	for _, kind := range everyKind {
-		t.Run(string(kind), func(t *testing.T) { play(newScene(t, kind)) })
+		t.Run(string(kind), func(t *testing.T) { play(newScene(t, kind, 1)) })
 	}
 }
 
@@ -57,32 +56,28 @@ func (s *scene) rotate(value string) {
 func (s *scene) expectRestarts(want int) {
 	s.Helper()
 	if s.j.stamped != want {
-		s.Errorf("%d restarts, want %d\n%s", s.j.stamped, want, strings.Join(s.j.tale, "\n"))
+		s.Errorf("%d restarts, want %d\n%s", s.j.stamped, want, s.j.story())
 	}
 }
 
-func (s *scene) expectPhase(want v1alpha1.Phase) {
+func (s *scene) expectPhase(want ...v1alpha1.Phase) {
 	s.Helper()
-	if r := s.c.requests[requestName(s.w.key)]; r == nil || r.Status.Phase != want {
-		s.Errorf("the request is %+v, want phase %s", r, want)
+	if r := s.c.objects.request(s.w.key); r == nil || !slices.Contains(want, r.Status.Phase) {
+		s.Fatalf("%s\nthe request is %+v, want phase %s", s.j.story(), r, want)
 	}
 }
 
 // expectCurrent: every Pod carries what the sources hold.
 func (s *scene) expectCurrent() {
 	s.Helper()
-	for _, o := range s.c.readings(s.w, s.c.truth(s.w)) {
+	for _, o := range s.c.compare(s.w.live(), s.c.truth(s.w)) {
 		if s.c.lacking(o) {
 			s.Errorf("container %s of Pod %s reads change %d of %s", o.k.name, o.p.name, o.r.version, o.r.use.source)
 		}
 	}
 }
 
-func (s *scene) policy(change func(*v1alpha1.KickPolicySpec)) {
-	p := s.c.policies["all"].DeepCopy()
-	change(&p.Spec)
-	s.c.putPolicy(p)
-}
+func (s *scene) policy(edit func(*v1alpha1.KickPolicySpec)) { s.c.editPolicy("all", edit) }
 
 // I1: what was written before the Pods started restarts nothing at first sight, however late that is.
 func TestFirstSightOfWhatThePodsCarryRestartsNothing(t *testing.T) {
@@ -128,7 +123,7 @@ func TestEveryChangeIsActedOnInTheEnd(t *testing.T) {
 			s.policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
 		},
 		"until a window opens": func(s *scene, _ *manager) {
-			s.policy(func(p *v1alpha1.KickPolicySpec) { p.Schedule = denyFive.schedule() })
+			s.policy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{denyFive} })
 			s.rotate("2")
 		},
 		"while nobody leads": func(s *scene, m *manager) {
@@ -175,26 +170,26 @@ func TestEveryChangeIsActedOnInTheEnd(t *testing.T) {
 	}
 }
 
-// I2, I6: a manager may die before any of its writes. The next one takes up where it stopped, and restarts once in all.
+// writesOfARestart are: the change, the request, the decision, the stamp, the rollout, the flush of the ledger, and the success.
+const writesOfARestart = 7
+
+// I2, I6: a manager may die before any of its writes. Its successor goes on, and the workload restarts once in all.
 func TestAKillBeforeAnyWriteNeitherLosesNorRepeatsARestart(t *testing.T) {
-	inEveryKind(t, func(s *scene) {
-		for writes := 1; writes <= 7; writes++ {
+	for write := 1; write <= writesOfARestart; write++ {
+		inEveryKind(t, func(s *scene) {
 			m := s.lead()
-			s.c.pass(time.Minute)
-			before := s.j.stamped
-			between(m, writes, func() { m.dead = true })
-			s.rotate("kill" + strings.Repeat("!", writes))
-			s.c.pass(time.Minute)
-			m.stop()
-			successor := s.lead()
-			s.c.pass(time.Hour)
-			successor.stop()
-			if n := s.j.stamped - before; n != 1 {
-				s.Errorf("killed before write %d: %d restarts\n%s", writes, n, strings.Join(s.j.tale, "\n"))
+			s.c.pass(s.c.ttl + time.Hour) // The request of the first sight expires.
+			m.beforeWrite = atCall(write, m.stop)
+			s.rotate("2")
+			if s.c.pass(time.Minute); !m.dead {
+				s.Fatalf("the restart has no write %d", write)
 			}
+			s.lead()
+			s.c.pass(time.Hour)
+			s.expectRestarts(1)
 			s.expectCurrent()
-		}
-	})
+		})
+	}
 }
 
 // I3: one change restarts a workload of any kind once, and each kind is told complete by its own rule.
@@ -223,8 +218,8 @@ func TestTwoLeadersMakeOneRequest(t *testing.T) {
 		s.c.write(mail, map[string]string{"b": contentMark + "-2"})
 		s.c.pass(time.Hour)
 		s.expectRestarts(1)
-		if len(s.c.requests) != 1 {
-			s.Errorf("%d requests", len(s.c.requests))
+		if len(s.c.objects.all("KickRequest")) != 1 {
+			s.Errorf("%d requests", len(s.c.objects.all("KickRequest")))
 		}
 	})
 }
@@ -240,7 +235,7 @@ func TestNoStampPassesAClosedGate(t *testing.T) {
 		"closed windows": policy(func(p *v1alpha1.KickPolicySpec) {
 			p.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 3 * * *", Duration: "1h"}}
 		}),
-		"unreadable windows": policy(func(p *v1alpha1.KickPolicySpec) { p.Schedule = unreadable.schedule() }),
+		"unreadable windows": policy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{unreadable} }),
 		"paused":             func(s *scene) { s.w.respec(func(spec *workloadSpec) { spec.paused = true }) },
 		"missing source": func(s *scene) {
 			s.w.respec(func(spec *workloadSpec) { spec.id.shape = 4 })
@@ -265,7 +260,7 @@ func TestNoStampPassesAClosedGate(t *testing.T) {
 				s.rotate("2")
 				s.c.pass(2 * time.Hour)
 				s.expectRestarts(0)
-				if r := s.c.requests[requestName(s.w.key)]; r.Status.Phase.Terminal() {
+				if r := s.c.objects.request(s.w.key); r.Status.Phase.Terminal() {
 					s.Errorf("%s/%s while the gate is closed", r.Status.Phase, reasonOf(&r.Status))
 				}
 			})
@@ -279,16 +274,15 @@ func TestOneChangeIsOneRestart(t *testing.T) {
 		"annotations":            func(s *scene) { s.c.annotate(db, true) },
 		"the same content again": func(s *scene) { s.c.remove(db); s.c.write(db, map[string]string{"a": contentMark + "-2"}) },
 		"another leader":         func(s *scene) { s.c.managers[0].stop(); s.lead() },
-		"the request is deleted": func(s *scene) { s.c.deleteRequest(requestName(s.w.key)) },
+		"the request is deleted": func(s *scene) { s.c.drop(requestAddress(s.w.key)) },
 		"the ledger is lost": func(s *scene) {
 			s.c.managers[0].stop()
-			s.c.ledger = newCluster(newJudge(s.T)).ledger
-			s.j.c = s.c
+			s.c.loseLedger()
 			s.lead()
 		},
 		"scaling":                   func(s *scene) { s.w.respec(func(spec *workloadSpec) { spec.replicas = 5 }); s.w.resync() },
 		"a Pod is lost":             func(s *scene) { s.w.deletePod(s.w.live()[0]); s.w.resync() },
-		"a new policy selects it":   func(s *scene) { s.c.putPolicy(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "more"}}) },
+		"a new policy selects it":   func(s *scene) { s.c.editPolicy("more", func(*v1alpha1.KickPolicySpec) {}) },
 		"somebody else restarts it": func(s *scene) { s.w.respec(func(spec *workloadSpec) { spec.id.stamp = "2100-01-01T00:00:00Z" }) },
 	}
 	for name, makes := range noise {
@@ -307,34 +301,22 @@ func TestOneChangeIsOneRestart(t *testing.T) {
 	}
 }
 
-// I7: nothing of a workload changes but the annotation, and no status tells a value, nor what it could be guessed from.
+// I7: the request shows no digest of a value. The judge also checks each patch, and searches each status and event for values.
 func TestOnlyTheAnnotationIsWrittenAndNoValueIsTold(t *testing.T) {
 	inEveryKind(t, func(s *scene) {
-		before := s.w.spec.id.template()
-		s.lead()
+		m := s.lead()
 		s.c.pass(time.Minute)
 		s.rotate("2")
 		s.c.pass(time.Minute)
 		s.expectRestarts(1)
-		after := s.w.spec.id.template()
-		if after.Annotations[v1alpha1.RestartedAtAnnotation] == "" {
-			s.Error("not stamped")
-		}
-		after.Annotations = nil
-		if !reflect.DeepEqual(before, after) {
-			s.Errorf("the template was %+v and is %+v", before, after)
-		}
-		encoded, err := json.Marshal(s.c.requests[requestName(s.w.key)])
-		if err != nil || strings.Contains(string(encoded), contentMark) {
-			s.Errorf("the request tells a value: %s %v", encoded, err)
-		}
-		key, known := s.c.ledger.records[db].Keys.Of("a")
+		shown, record := encode(s.c.objects.request(s.w.key)), m.ledger.Get(sourceKey(db))
+		key, known := record.Keys.Of("a")
 		if !known {
 			s.Error("the key is not on record")
 		}
-		for _, secret := range [][]byte{s.c.ledger.records[db].Fingerprint, key.Digest} {
-			if told, _ := json.Marshal(secret); strings.Contains(string(encoded), strings.Trim(string(told), `"`)) {
-				s.Errorf("the request tells a digest: %s", encoded)
+		for _, digest := range [][]byte{record.Fingerprint, key.Digest} {
+			if bytes.Contains(shown, bytes.Trim(encode(digest), `"`)) {
+				s.Errorf("the request shows a digest: %s", shown)
 			}
 		}
 	})
@@ -349,8 +331,8 @@ func TestAWorkloadAfterItsSourcesHasNoRequest(t *testing.T) {
 		s.c.pass(time.Minute)
 		s.w = s.c.create(workloadKey{s.w.key.kind, "later"}, workloadSpec{replicas: 2}, brisk)
 		s.c.pass(time.Hour)
-		if len(s.c.requests) != 0 {
-			s.Errorf("%d requests", len(s.c.requests))
+		if len(s.c.objects.all("KickRequest")) != 0 {
+			s.Errorf("%d requests", len(s.c.objects.all("KickRequest")))
 		}
 		s.rotate("2")
 		s.c.pass(time.Hour)

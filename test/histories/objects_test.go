@@ -1,69 +1,42 @@
-package properties_test
+package histories
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// metadata is what a watch tells of a source.
-type metadata struct {
-	version int
-	labels  map[string]string
-	written time.Time
+// inSeconds rounds a time down, as the API server does.
+func inSeconds(t time.Time) metav1.Time { return metav1.NewTime(t.Truncate(time.Second)) }
+
+func (w *workload) podLabels() map[string]string { return map[string]string{"workload": w.key.name} }
+
+func (w *workload) selector() *metav1.LabelSelector {
+	return &metav1.LabelSelector{MatchLabels: w.podLabels()}
 }
 
-func metadataOf(s *source) *metadata {
-	if s == nil {
-		return nil
+// object is the workload as the API server returns it.
+func (w *workload) object() client.Object {
+	meta := metav1.ObjectMeta{
+		Namespace: namespace, Name: w.key.name, UID: w.uid, Generation: w.generation, Labels: w.labels, CreationTimestamp: inSeconds(w.created),
 	}
-	return &metadata{s.version, s.labels, s.written}
-}
-
-// snapshot is a workload as the API server returns it.
-type snapshot struct {
-	key        workloadKey
-	uid        types.UID
-	version    int
-	generation int64
-	observed   int64
-	created    time.Time
-	labels     map[string]string
-	id         templateID
-	paused     bool
-	partition  int32
-	object     metav1.Object
-}
-
-func (w *workload) snapshot() *snapshot {
-	if w == nil {
-		return nil
-	}
-	s := &snapshot{
-		key: w.key, uid: w.uid, version: w.version, generation: w.generation, observed: w.status.observed,
-		created: w.created, labels: w.labels,
-		id: w.spec.id, paused: w.spec.paused, partition: w.spec.partition,
-	}
-	meta := metav1.ObjectMeta{Name: w.key.name, UID: w.uid, Generation: w.generation, Labels: w.labels}
 	switch w.key.kind {
 	case v1alpha1.Deployment:
-		s.object = w.deployment(meta)
+		return w.deployment(meta)
 	case v1alpha1.StatefulSet:
-		s.object = w.statefulSet(meta)
-	case v1alpha1.DaemonSet:
-		s.object = w.daemonSet(meta)
+		return w.statefulSet(meta)
+	default:
+		return w.daemonSet(meta)
 	}
-	return s
 }
 
 func (w *workload) deployment(meta metav1.ObjectMeta) *appsv1.Deployment {
@@ -74,7 +47,7 @@ func (w *workload) deployment(meta metav1.ObjectMeta) *appsv1.Deployment {
 	d := &appsv1.Deployment{
 		ObjectMeta: meta,
 		Spec: appsv1.DeploymentSpec{
-			Replicas: &replicas, Paused: w.spec.paused, Selector: selector(), Template: w.spec.id.digested(),
+			Replicas: &replicas, Paused: w.spec.paused, Selector: w.selector(), Template: w.template(),
 		},
 		Status: appsv1.DeploymentStatus{
 			ObservedGeneration: w.status.observed, Replicas: w.status.replicas, UpdatedReplicas: w.status.updated,
@@ -87,11 +60,11 @@ func (w *workload) deployment(meta metav1.ObjectMeta) *appsv1.Deployment {
 	progress := appsv1.DeploymentCondition{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "ReplicaSetUpdated"}
 	if failedAt := w.status.failedAt; !failedAt.IsZero() {
 		progress.Status, progress.Reason = corev1.ConditionFalse, "ProgressDeadlineExceeded"
-		progress.LastUpdateTime = metav1.NewTime(failedAt.Truncate(time.Second))
+		progress.LastUpdateTime = inSeconds(failedAt)
 		progress.Message = fmt.Sprintf("ReplicaSet %q has timed out progressing.", w.status.failedRevision)
 	}
 	if w.completed {
-		progress.Reason, progress.LastUpdateTime = "NewReplicaSetAvailable", metav1.NewTime(w.completedAt.Truncate(time.Second))
+		progress.Reason, progress.LastUpdateTime = "NewReplicaSetAvailable", inSeconds(w.completedAt)
 	}
 	d.Status.Conditions = []appsv1.DeploymentCondition{progress}
 	return d
@@ -101,7 +74,7 @@ func (w *workload) statefulSet(meta metav1.ObjectMeta) *appsv1.StatefulSet {
 	replicas, partition := w.spec.replicas, w.spec.partition
 	s := &appsv1.StatefulSet{
 		ObjectMeta: meta,
-		Spec:       appsv1.StatefulSetSpec{Replicas: &replicas, Selector: selector()},
+		Spec:       appsv1.StatefulSetSpec{Replicas: &replicas, Selector: w.selector(), Template: w.template()},
 		Status: appsv1.StatefulSetStatus{
 			ObservedGeneration: w.status.observed, Replicas: w.status.replicas, UpdatedReplicas: w.status.updated,
 			ReadyReplicas: w.status.ready, AvailableReplicas: w.status.ready,
@@ -120,7 +93,7 @@ func (w *workload) statefulSet(meta metav1.ObjectMeta) *appsv1.StatefulSet {
 func (w *workload) daemonSet(meta metav1.ObjectMeta) *appsv1.DaemonSet {
 	d := &appsv1.DaemonSet{
 		ObjectMeta: meta,
-		Spec:       appsv1.DaemonSetSpec{Selector: selector()},
+		Spec:       appsv1.DaemonSetSpec{Selector: w.selector(), Template: w.template()},
 		Status: appsv1.DaemonSetStatus{
 			ObservedGeneration: w.status.observed, DesiredNumberScheduled: w.status.desired, CurrentNumberScheduled: w.status.replicas,
 			UpdatedNumberScheduled: w.status.updated, NumberReady: w.status.ready, NumberAvailable: w.status.ready,
@@ -134,53 +107,20 @@ func (w *workload) daemonSet(meta metav1.ObjectMeta) *appsv1.DaemonSet {
 	return d
 }
 
-// rollout asks the core how far the rollout is.
-func (s *snapshot) rollout() rollout.State {
-	switch object := s.object.(type) {
-	case *appsv1.Deployment:
-		return rollout.OfDeployment(object)
-	case *appsv1.StatefulSet:
-		return rollout.OfStatefulSet(object)
-	case *appsv1.DaemonSet:
-		return rollout.OfDaemonSet(object)
-	default:
-		return rollout.State{}
-	}
-}
-
-// revision asks the core for the current revision among those that exist now.
-func (s *snapshot) revision(w *workload) *rollout.Revision {
-	var found rollout.Revision
-	var ok bool
-	switch object := s.object.(type) {
-	case *appsv1.Deployment:
-		found, ok = rollout.DeploymentRevision(object, w.replicaSets())
-	case *appsv1.StatefulSet:
-		found, ok = rollout.StatefulSetRevision(object, w.controllerRevisions())
-	case *appsv1.DaemonSet:
-		found, ok = rollout.DaemonSetRevision(object, w.controllerRevisions())
-	}
-	if !ok {
-		return nil
-	}
-	return &found
-}
-
 // owned is the metadata of an object that the workload controls.
 func (w *workload) owned(name string, createdAt time.Time) metav1.ObjectMeta {
-	yes := true
 	return metav1.ObjectMeta{
-		Name: name, CreationTimestamp: metav1.NewTime(createdAt.Truncate(time.Second)),
-		OwnerReferences: []metav1.OwnerReference{{UID: w.uid, Controller: &yes}},
+		Name: name, UID: types.UID(name), CreationTimestamp: inSeconds(createdAt),
+		OwnerReferences: []metav1.OwnerReference{{UID: w.uid, Controller: new(true)}},
 	}
 }
 
 func (w *workload) replicaSets() []appsv1.ReplicaSet {
-	var sets []appsv1.ReplicaSet
+	sets := make([]appsv1.ReplicaSet, 0, len(w.revisions))
 	for _, r := range w.revisions {
 		meta := w.owned(r.name, r.createdAt)
 		meta.Annotations = map[string]string{"deployment.kubernetes.io/revision": strconv.FormatInt(r.number, 10)}
-		sets = append(sets, appsv1.ReplicaSet{ObjectMeta: meta, Spec: appsv1.ReplicaSetSpec{Template: r.id.digested()}})
+		sets = append(sets, appsv1.ReplicaSet{ObjectMeta: meta, Spec: appsv1.ReplicaSetSpec{Template: r.template}})
 	}
 	return sets
 }
@@ -193,80 +133,77 @@ func (w *workload) controllerRevisions() []appsv1.ControllerRevision {
 	return revisions
 }
 
-// evidence are the Pods as the core sees them.
-func (w *workload) evidence() []freshness.Pod {
-	var pods []freshness.Pod
-	for _, p := range w.pods {
-		object := p.object()
-		if evidence, runs := freshness.PodOf(object); runs {
-			pods = append(pods, evidence)
-		}
-	}
-	return pods
-}
-
-// stragglers are what a rollout waits for in the state that the snapshot shows.
-func (s *snapshot) stragglers(w *workload, present *rollout.Revision) *rollout.Stragglers {
-	var pods []corev1.Pod
-	for _, p := range w.pods {
-		pods = append(pods, *p.object())
-	}
-	found := s.rollout().Stragglers(pods, present, nil)
-	return &found
-}
-
 // lateBy is how far a list of Pods from the API server's cache may be behind.
 const lateBy = 2 * time.Second
 
 // pastPods are the Pods of a workload as they were from some time on.
 type pastPods struct {
 	since time.Time
-	pods  []freshness.Pod
+	pods  []*pod
 }
 
 // keepPods keeps the Pods as they are now, for as long as a late list may show them.
 func (w *workload) keepPods() {
 	if w.unkept {
-		w.past, w.unkept = append(w.past, pastPods{w.c.now, w.evidence()}), false
+		pods := copies(w.pods)
+		for _, p := range pods {
+			p.containers = copies(p.containers)
+		}
+		w.past, w.unkept = append(w.past, pastPods{w.c.now, pods}), false
 	}
 	for len(w.past) > 1 && !w.past[1].since.After(w.c.now.Add(-lateBy)) {
 		w.past = w.past[1:]
 	}
 }
 
-// latePods are the Pods that a list from the cache shows. Every other list is late.
-func (w *workload) latePods() []freshness.Pod {
-	w.lists++
-	shown := pastPods{w.c.now, w.evidence()}
-	if w.lists%2 == 0 {
-		for _, then := range slices.Backward(w.past) {
-			if shown = then; !then.since.After(w.c.now.Add(-lateBy)) {
-				break
+func copies[T any](originals []*T) []*T {
+	all := make([]*T, len(originals))
+	for i, original := range originals {
+		all[i] = new(*original)
+	}
+	return all
+}
+
+// listPods answers a list of Pods. Every second list from the API server's cache lags.
+func (w *workload) listPods(cached bool) []corev1.Pod {
+	shown := w.pods
+	if cached {
+		if w.lists++; w.lists%2 == 0 {
+			for i, then := range w.past {
+				if i == 0 || !then.since.After(w.c.now.Add(-lateBy)) {
+					shown = then.pods
+				}
 			}
 		}
 	}
-	return shown.pods
+	objects := make([]corev1.Pod, len(shown))
+	for i, p := range shown {
+		objects[i] = p.object()
+	}
+	return objects
 }
 
 // object is the Pod as the API server returns it.
-func (p *pod) object() *corev1.Pod {
-	object := &corev1.Pod{ObjectMeta: p.w.owned(p.name, p.created), Spec: p.revision.id.template().Spec}
+func (p *pod) object() corev1.Pod {
+	object := corev1.Pod{ObjectMeta: p.w.owned(p.name, p.created), Spec: p.revision.template.Spec}
 	object.Labels = map[string]string{appsv1.ControllerRevisionHashLabelKey: p.revision.name}
 	object.OwnerReferences[0].Kind = string(p.w.key.kind)
 	if p.w.key.kind == v1alpha1.Deployment {
-		object.OwnerReferences[0].Kind = "ReplicaSet"
+		owner := &object.OwnerReferences[0]
+		owner.Kind, owner.Name, owner.UID = "ReplicaSet", p.revision.name, types.UID(p.revision.name)
+		object.Labels = map[string]string{appsv1.DefaultDeploymentUniqueLabelKey: strings.TrimPrefix(owner.Name, p.w.key.name+"-")}
 	}
 	object.Spec.NodeName = fmt.Sprintf("node-%d", p.ordinal)
 	if p.ready {
-		since := metav1.NewTime(p.readyAt.Truncate(time.Second))
+		since := inSeconds(p.readyAt)
 		object.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue, LastTransitionTime: since}}
 	}
 	if p.deleted {
-		end := metav1.NewTime(p.deletedAt.Add(grace).Truncate(time.Second))
+		end := inSeconds(p.deletedAt.Add(grace))
 		object.DeletionTimestamp, object.DeletionGracePeriodSeconds = &end, new(int64(grace/time.Second))
 	}
 	if !p.startedAt.IsZero() {
-		taken := metav1.NewTime(p.startedAt.Truncate(time.Second))
+		taken := inSeconds(p.startedAt)
 		object.Status.StartTime = &taken
 	}
 	inits := len(p.shape().inits) + len(p.shape().sidecars)
@@ -282,19 +219,18 @@ func (p *pod) object() *corev1.Pod {
 }
 
 func (k *container) status() corev1.ContainerStatus {
-	second := func(t time.Time) metav1.Time { return metav1.NewTime(t.Truncate(time.Second)) }
 	status := corev1.ContainerStatus{Name: k.name, RestartCount: k.restarts}
 	switch {
 	case k.running:
-		status.State.Running = &corev1.ContainerStateRunning{StartedAt: second(k.started)}
+		status.State.Running = &corev1.ContainerStateRunning{StartedAt: inSeconds(k.started)}
 	case k.ended:
-		status.State.Terminated = &corev1.ContainerStateTerminated{StartedAt: second(k.started), FinishedAt: second(k.finished)}
+		status.State.Terminated = &corev1.ContainerStateTerminated{StartedAt: inSeconds(k.started), FinishedAt: inSeconds(k.finished)}
 	default:
 		status.State.Waiting = &corev1.ContainerStateWaiting{}
 	}
 	if k.restarts > 0 {
 		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
-			StartedAt: second(k.formerly[0]), FinishedAt: second(k.formerly[1]),
+			StartedAt: inSeconds(k.formerly[0]), FinishedAt: inSeconds(k.formerly[1]),
 		}
 	}
 	return status

@@ -1,4 +1,4 @@
-package properties_test
+package histories
 
 import (
 	"slices"
@@ -72,7 +72,7 @@ type reading struct {
 func (p *pod) shape() shape { return shapes[p.revision.id.shape] }
 
 func (p *pod) after(d time.Duration, do func()) {
-	p.w.c.agenda.add(p.w.c.now.Add(d), func() {
+	p.w.c.after(d, func() {
 		if !p.deleted {
 			do()
 		}
@@ -91,7 +91,7 @@ func (w *workload) deletePod(p *pod) {
 		return
 	}
 	p.deleted, p.deletedAt, p.ready, p.w.unkept = true, w.c.now, false, true
-	w.c.agenda.add(w.c.now.Add(w.pace.stop), func() {
+	w.c.after(w.pace.stop, func() {
 		w := p.w
 		w.pods, w.unkept = slices.DeleteFunc(w.pods, func(other *pod) bool { return other == p }), true
 		w.resync()

@@ -1,0 +1,193 @@
+package histories
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"reflect"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+var (
+	errDead     = errors.New("the manager is dead")
+	errConflict = apierrors.NewConflict(schema.GroupResource{}, "", errors.New("the object has been modified"))
+)
+
+// send makes one request to the API server. The hook runs first, and may stall or kill the manager.
+func (m *manager) send(hook func(), serve func() error) error {
+	m.sending.Lock()
+	defer m.sending.Unlock()
+	if hook != nil && !m.dead {
+		hook()
+	}
+	if m.dead {
+		return errDead
+	}
+	m.hearDate()
+	return serve()
+}
+
+// reader reads from the API server for a manager.
+type reader struct{ m *manager }
+
+func (r reader) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
+	return r.m.send(r.m.beforeRead, func() error {
+		r.m.c.judge.reads(r.m, address{kindOf(target), key.Name})
+		return r.m.c.Get(ctx, key, target)
+	})
+}
+
+func (r reader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	return r.m.send(r.m.beforeRead, func() error { return r.m.c.List(ctx, list, options...) })
+}
+
+// writer is the client of a manager: it reads from the cache and writes to the API server. Any other method panics.
+type writer struct {
+	client.Client
+	m *manager
+}
+
+func (w writer) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
+	return w.m.cache.Get(ctx, key, target)
+}
+
+func (w writer) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	return w.m.cache.List(ctx, list, options...)
+}
+
+func (w writer) Create(_ context.Context, object client.Object, _ ...client.CreateOption) error {
+	c := w.m.c
+	return w.m.send(w.m.beforeWrite, func() error {
+		c.judge.writes++
+		if c.objects[addressOf(object)] != nil {
+			return apierrors.NewAlreadyExists(schema.GroupResource{}, object.GetName())
+		}
+		object.SetGeneration(1)
+		w.save(object)
+		c.collectGarbage()
+		return nil
+	})
+}
+
+// change writes to an object that has to exist.
+func (w writer) change(object client.Object, serve func(present client.Object) error) error {
+	return w.m.send(w.m.beforeWrite, func() error {
+		w.m.c.judge.writes++
+		if present := w.m.c.objects[addressOf(object)]; present != nil {
+			return serve(present)
+		}
+		return notFound(object.GetName())
+	})
+}
+
+func (w writer) Update(_ context.Context, object client.Object, _ ...client.UpdateOption) error {
+	return w.change(object, func(present client.Object) error {
+		if object.GetResourceVersion() != present.GetResourceVersion() {
+			return errConflict
+		}
+		w.save(object)
+		return nil
+	})
+}
+
+// save stores an object by way of JSON, which rounds its times. A write that changes nothing keeps the resourceVersion.
+func (w writer) save(object client.Object) {
+	c, stored := w.m.c, decode(encode(object), object)
+	if !reflect.DeepEqual(stored, c.objects[addressOf(object)]) {
+		c.put(stored)
+		c.judge.stored(w.m, stored)
+	}
+	copyInto(object, stored)
+}
+
+func (w writer) Delete(_ context.Context, object client.Object, options ...client.DeleteOption) error {
+	return w.change(object, func(present client.Object) error {
+		if only := (&client.DeleteOptions{}).ApplyOptions(options).Preconditions; only != nil &&
+			*only.ResourceVersion != present.GetResourceVersion() {
+			return errConflict
+		}
+		w.m.c.judge.tell("%s deletes %v", w.m, addressOf(object))
+		w.m.c.drop(addressOf(object))
+		return nil
+	})
+}
+
+// Patch applies a patch to a workload. Only the preconditions in the patch keep it from a workload that has changed.
+func (w writer) Patch(_ context.Context, object client.Object, patch client.Patch, _ ...client.PatchOption) error {
+	c := w.m.c
+	return w.change(object, func(present client.Object) error {
+		patched, err := apply(patch, present)
+		switch {
+		case err != nil:
+			return apierrors.NewInvalid(schema.GroupKind{}, object.GetName(), nil)
+		case patched.GetResourceVersion() != present.GetResourceVersion():
+			return errConflict
+		case c.denies:
+			return apierrors.NewForbidden(schema.GroupResource{}, object.GetName(), errors.New("no restarts today"))
+		}
+		stamped, _ := workloads.Of(patched)
+		target := c.workloads[keyOf(stamped.Key)]
+		c.judge.stamps(w.m, target, stamped.Stamp())
+		target.respec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
+		copyInto(object, c.objects[addressOf(object)])
+		if rest := besideStamp(patched); !bytes.Equal(rest, besideStamp(present)) {
+			c.judge.fail("I7: the patch changes more than the stamp: %s", rest)
+		}
+		return nil
+	})
+}
+
+func apply(patch client.Patch, object client.Object) (client.Object, error) {
+	data := must(patch.Data(object))
+	if patch.Type() == types.MergePatchType {
+		return decode(must(jsonpatch.MergePatch(encode(object), data)), object), nil
+	}
+	patched, err := must(jsonpatch.DecodePatch(data)).Apply(encode(object))
+	if err != nil {
+		return nil, err
+	}
+	return decode(patched, object), nil
+}
+
+// besideStamp encodes a workload without its stamp.
+func besideStamp(object client.Object) []byte {
+	w, _ := workloads.Of(object.DeepCopyObject().(client.Object))
+	delete(w.TemplateAnnotations(), v1alpha1.RestartedAtAnnotation)
+	return encode(w.Object())
+}
+
+func (w writer) Status() client.SubResourceWriter { return statusWriter{whole: w} }
+
+type statusWriter struct {
+	client.SubResourceWriter
+	whole writer
+}
+
+func (s statusWriter) Update(ctx context.Context, object client.Object, _ ...client.SubResourceUpdateOption) error {
+	return s.whole.Update(ctx, object)
+}
+
+func encode(value any) []byte { return must(json.Marshal(value)) }
+
+// decode returns a new object of the same type as the example.
+func decode(data []byte, example client.Object) client.Object {
+	object := reflect.New(reflect.TypeOf(example).Elem()).Interface().(client.Object)
+	return must(object, json.Unmarshal(data, object))
+}
+
+// must panics on an error, which would be a mistake in the model.
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}

@@ -1,0 +1,81 @@
+package histories
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// I2, I4, I6: two managers both believe they lead. Each of their requests takes a random time, so the requests overtake each other, the
+// watches and the rollout.
+func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
+	delays := []time.Duration{0, 0, time.Millisecond, 30 * time.Millisecond, 700 * time.Millisecond, 11 * time.Second}
+	for name, tc := range map[string]struct {
+		restarted, crash bool
+		changes          int
+	}{
+		"a change, no request yet":              {changes: 1},
+		"a change and a crash, no request yet":  {changes: 1, crash: true},
+		"a change and a crash, after a restart": {changes: 1, crash: true, restarted: true},
+		"two changes, after a restart":          {changes: 2, restarted: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for seed := range 120 {
+				s := newScene(t, everyKind[seed%len(everyKind)], uint64(seed))
+				delay := func() time.Duration { return delays[s.c.chance.IntN(len(delays))] }
+				first := s.c.startManager(delay(), 0)
+				s.c.startManager(delay(), 0)
+				s.c.pass(s.c.ttl + time.Hour) // The request of the first sight expires.
+				if tc.restarted {
+					s.rotate("before")
+					s.c.pass(time.Hour)
+				}
+				crash := atCall(1+s.c.chance.IntN(10), func() { first.stop(); s.lead() })
+				for _, m := range s.c.managers {
+					m.beforeWrite = func() {
+						if m.stall(delay()); tc.crash && m == first {
+							crash()
+						}
+					}
+					m.beforeRead = m.beforeWrite
+				}
+				before := s.j.stamped
+				for i := range tc.changes {
+					s.rotate(fmt.Sprint("next", i))
+					s.c.pass(delay())
+				}
+				s.c.pass(time.Hour)
+				if n := s.j.stamped - before; n < 1 || n > tc.changes {
+					s.Fatalf("%s\nseed %d: %d restarts", s.j.story(), seed, n)
+				}
+				s.expectPhase(v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired)
+				s.expectCurrent()
+				if s.c.records().Get(sourceKey(db)).Pending {
+					s.Fatalf("%s\nseed %d: the change is still pending", s.j.story(), seed)
+				}
+			}
+		})
+	}
+}
+
+// I6: a write of a former leader arrives after its successor has restarted the workload for this change and the next.
+func TestALateWriteOfAFormerLeaderRestartsNothing(t *testing.T) {
+	for write := 1; write <= writesOfARestart; write++ {
+		inEveryKind(t, func(s *scene) {
+			m := s.lead()
+			s.c.pass(s.c.ttl + time.Hour)
+			m.beforeWrite = atCall(write, func() { m.stall(time.Hour) })
+			s.rotate("2")
+			s.c.pass(time.Minute)
+			s.lead()
+			s.c.pass(time.Minute)
+			s.rotate("3")
+			s.c.pass(2 * time.Hour)
+			s.expectRestarts(2)
+			s.expectPhase(v1alpha1.PhaseSucceeded)
+			s.expectCurrent()
+		})
+	}
+}

@@ -1,0 +1,293 @@
+package histories
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/go-logr/logr"
+	"github.com/prometheus/client_golang/prometheus"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+
+	"github.com/kick-dev/kick/controllers"
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/controllers/restarts"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/cluster/servertime"
+	sources "github.com/kick-dev/kick/internal/cluster/source"
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+const (
+	// flushDelay is the time from a reconcile of a source to the flush of the ledger.
+	flushDelay = 3 * time.Second
+	// maxReconciles is how many reconciles one instant may hold. More are a busy loop.
+	maxReconciles = 200
+)
+
+// silent is the context of all calls. It discards the log.
+var silent = logr.NewContext(context.Background(), logr.Discard())
+
+// manager is one KICK process. It gives the real controllers what controller-runtime gives them: caches, watches and queues.
+type manager struct {
+	c     *cluster
+	name  string
+	since time.Time
+	dead  bool
+	// latency is how late its watches are. heard is when each watch delivers its last event.
+	latency time.Duration
+	heard   map[string]time.Time
+	// skew is how wrong its wall clock is. clock corrects that by the answers of the API server.
+	skew  time.Duration
+	clock *servertime.Clock
+
+	cache    store
+	owners   map[workloadKey]reconciling
+	ledger   *ledger.Store
+	changes  *loop[sources.Key]
+	restarts *loop[workloads.Key]
+
+	// due holds the queued jobs by name, and timers the time at which others will be queued.
+	due    map[string]func()
+	timers map[string]time.Time
+	// working is true until no job is due. The worker hands control back to the agenda through yield.
+	working bool
+	yield   chan struct{}
+
+	// sending serializes the reads that one reconcile makes side by side.
+	sending                 sync.Mutex
+	beforeRead, beforeWrite func()
+
+	// The judge notes here the last decision for each workload, and the reads of sources that it has yet to check.
+	decisions map[workloadKey]*decision
+	sightings map[deps.Source]sighting
+}
+
+func (m *manager) String() string { return "manager " + m.name }
+
+// startManager starts a manager that believes it is the leader.
+func (c *cluster) startManager(latency, skew time.Duration) *manager {
+	m := &manager{
+		c: c, name: c.id(), since: c.now, latency: latency, skew: skew, heard: map[string]time.Time{},
+		cache: store{}, owners: maps.Clone(c.owners), due: map[string]func(){}, timers: map[string]time.Time{}, yield: make(chan struct{}),
+		decisions: map[workloadKey]*decision{}, sightings: map[deps.Source]sighting{},
+	}
+	c.judge.tell("%s starts, latency %s, skew %s", m, latency, skew)
+	if len(c.managers) > 0 {
+		c.judge.scopeChanged()
+	}
+	c.managers = append(c.managers, m)
+	m.clock = servertime.New(virtualClock{now: func() time.Time { return c.now.Add(m.skew) }})
+	m.clock.AskWith(func(context.Context) error { return m.send(nil, func() error { return nil }) })
+	m.hearDate()
+	kick := must(controllers.New(controllers.Cluster{
+		Client: writer{m: m}, Live: reader{m}, Recorder: c.judge, Registry: prometheus.NewRegistry(), Owners: flux{m},
+		Clock:   virtualClock{now: func() time.Time { return c.now }}, // A monotonic clock has no skew.
+		Decided: func(d restarts.Decision) { c.judge.decided(m, d) },
+	}, controllers.Options{
+		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, Workers: 1, Clock: m.clock,
+	}))
+	for at, object := range c.objects {
+		m.cache[at] = slim(object)
+	}
+	m.ledger, m.changes, m.restarts = kick.Ledger, startLoop(m, kick.Changes), startLoop(m, kick.Restarts)
+	m.changes.done = func() {
+		c.judge.recorded(m, m.ledger)
+		m.queueAfter(flushDelay, "flush", m.flush)
+	}
+	return m
+}
+
+// stop kills a manager. Its further requests fail.
+func (m *manager) stop() {
+	m.dead = true
+	m.c.judge.tell("%s stops", m)
+	m.c.managers = slices.DeleteFunc(m.c.managers, func(other *manager) bool { return other == m })
+}
+
+func (m *manager) flush() {
+	if m.ledger.Flush(silent) != nil {
+		m.queueAfter(flushDelay, "flush", m.flush)
+	}
+}
+
+// virtualClock shows the time of the model. Its timers panic: the controllers wait in their queues only.
+type virtualClock struct {
+	clock.Clock
+	now func() time.Time
+}
+
+func (v virtualClock) Now() time.Time                  { return v.now() }
+func (v virtualClock) Since(t time.Time) time.Duration { return v.now().Sub(t) }
+
+// RoundTrip answers with the date of the API server.
+func (c *cluster) RoundTrip(*http.Request) (*http.Response, error) {
+	return &http.Response{Header: http.Header{"Date": {c.now.Format(http.TimeFormat)}}}, nil
+}
+
+func (m *manager) hearDate() {
+	must(m.clock.Wrap(m.c).RoundTrip(nil)) //nolint:bodyclose // the answer has no body
+}
+
+// after runs an event later, unless the manager is dead by then.
+func (m *manager) after(d time.Duration, do func()) {
+	m.c.after(d, func() {
+		if !m.dead {
+			do()
+		}
+	})
+}
+
+// hear delivers an event after the latency. The events of one watch keep their order.
+func (m *manager) hear(watch string, deliver func()) {
+	delay := max(m.latency, m.heard[watch].Sub(m.c.now))
+	m.heard[watch] = m.c.now.Add(delay)
+	m.after(delay, deliver)
+}
+
+// watch brings a write to the cache and to the handlers. The object is nil if it was deleted.
+func (m *manager) watch(at address, object client.Object) {
+	m.hear(at.kind, func() {
+		before := m.cache[at]
+		if delete(m.cache, at); object != nil {
+			m.cache[at] = slim(object)
+		}
+		m.changes.handle(at.kind, before, m.cache[at])
+		m.restarts.handle(at.kind, before, m.cache[at])
+	})
+}
+
+// slim returns what the cache keeps of an object.
+func slim(object client.Object) client.Object {
+	switch object.(type) {
+	case *corev1.Secret, *corev1.ConfigMap:
+		metadata := meta.AsPartialObjectMetadata(object)
+		metadata.APIVersion, metadata.Kind = "v1", kindOf(object)
+		return metadata
+	default:
+		return must(workloads.Slim(object.DeepCopyObject())).(client.Object)
+	}
+}
+
+// queue makes a job due. Like the priority queue of controller-runtime, it cancels the timer of the job.
+func (m *manager) queue(name string, job func()) {
+	m.due[name] = job
+	delete(m.timers, name)
+	if !m.working {
+		m.working = true
+		m.after(0, func() {
+			go m.work()
+			<-m.yield
+		})
+	}
+}
+
+// queueAfter makes a job due later. The earliest of several times counts.
+func (m *manager) queueAfter(d time.Duration, name string, job func()) {
+	if d == 0 {
+		m.queue(name, job)
+		return
+	}
+	at := m.c.now.Add(d)
+	if earlier, waits := m.timers[name]; m.due[name] != nil || waits && !earlier.After(at) {
+		return
+	}
+	m.timers[name] = at
+	m.after(d, func() {
+		if m.timers[name].Equal(at) {
+			m.queue(name, job)
+		}
+	})
+}
+
+// work runs the due jobs in random order. It has a goroutine of its own so that a request can stall.
+func (m *manager) work() {
+	for n, began := 0, m.c.now; len(m.due) > 0 && !m.dead; n++ {
+		if n > maxReconciles && m.c.now.Equal(began) {
+			m.c.judge.fail("%s reconciles without a pause", m)
+			break
+		}
+		name := slices.Sorted(maps.Keys(m.due))[m.c.chance.IntN(len(m.due))]
+		job := m.due[name]
+		delete(m.due, name)
+		job()
+	}
+	m.working = false
+	m.yield <- struct{}{}
+}
+
+// stall holds up the present request of the manager. The rest of the cluster goes on, and so do the manager's watches.
+func (m *manager) stall(d time.Duration) {
+	resume := make(chan struct{})
+	m.c.after(d, func() {
+		close(resume)
+		<-m.yield
+	})
+	m.yield <- struct{}{}
+	<-resume
+}
+
+// loop runs one controller and is its work queue. Handlers and wakers only add keys.
+type loop[K comparable] struct {
+	workqueue.TypedRateLimitingInterface[K]
+	queue.Loop[K]
+	m       *manager
+	retries workqueue.TypedRateLimiter[K]
+	// done runs after each reconcile.
+	done func()
+}
+
+// startLoop connects a controller and shows it the first list of each watch.
+func startLoop[K comparable](m *manager, controller queue.Loop[K]) *loop[K] {
+	l := &loop[K]{Loop: controller, m: m, retries: queue.Retries[K](), done: func() {}}
+	for _, watch := range l.Watches {
+		for _, object := range m.cache.all(kindOf(watch.Object)) {
+			watch.Handler.Create(silent, event.CreateEvent{Object: object, IsInInitialList: true}, l)
+		}
+	}
+	return must(l, l.Waker.Start(silent, l))
+}
+
+func (l *loop[K]) handle(kind string, before, after client.Object) {
+	for _, watch := range l.Watches {
+		switch {
+		case kindOf(watch.Object) != kind:
+		case before == nil:
+			watch.Handler.Create(silent, event.CreateEvent{Object: after}, l)
+		case after == nil:
+			watch.Handler.Delete(silent, event.DeleteEvent{Object: before}, l)
+		default:
+			watch.Handler.Update(silent, event.UpdateEvent{ObjectOld: before, ObjectNew: after}, l)
+		}
+	}
+}
+
+func (l *loop[K]) Add(key K) { l.AddAfter(key, 0) }
+
+func (l *loop[K]) AddAfter(key K, d time.Duration) {
+	l.m.queueAfter(d, fmt.Sprint(key), func() { l.reconcile(key) })
+}
+
+func (l *loop[K]) reconcile(key K) {
+	defer l.done()
+	result, err := l.Reconciler.Reconcile(silent, key)
+	if err != nil {
+		l.m.c.judge.tell("%s: %v", l.m, err)
+		l.AddAfter(key, l.retries.When(key))
+		return
+	}
+	l.retries.Forget(key)
+	if result.RequeueAfter > 0 {
+		l.AddAfter(key, result.RequeueAfter)
+	}
+}

@@ -1,0 +1,277 @@
+package histories
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// defaults of rapid's flags for this package: some 20,000 steps, the same ones each time, so that a run that fails says
+// something about what was changed. The soak draws new ones.
+var defaults = map[string]string{
+	"rapid.checks": "60", "rapid.steps": "180", "rapid.seed": "1", "rapid.nofailfile": "true",
+}
+
+func TestMain(m *testing.M) {
+	for name, value := range defaults {
+		must(name, flag.Set(name, value))
+	}
+	os.Exit(m.Run())
+}
+
+// Whatever happens, the promises are kept at every step; and once everything is permitted and holds still, every request
+// ends and all Pods carry what their sources hold, with nothing but timers and watches to get there.
+func TestRandomHistories(t *testing.T) {
+	steps, stamps := 0, 0
+	counts := map[string]int{}
+	rapid.Check(t, func(t *rapid.T) {
+		m := newMachine(t)
+		actions := map[string]func(*rapid.T){"": func(*rapid.T) { m.judge.onlyStaleWait(); m.judge.report() }}
+		for name, action := range m.actions() {
+			actions[name] = func(t *rapid.T) {
+				steps++
+				action(t)()
+				m.c.pass(millis(t, "pause", 0, 7, 90, 450, 800, 1300, 2500, 7000, 45000))
+			}
+		}
+		t.Repeat(actions)
+		m.settle()
+		stamps += m.judge.stamped
+		for name, n := range m.judge.counts {
+			counts[name] += n
+		}
+	})
+	t.Logf("%d steps, %d restarts", steps, stamps)
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%6d %s", counts[name], name)
+	}
+}
+
+// contentMark is in every value of every source.
+const contentMark = "hidden"
+
+// machine acts on a cluster at random.
+type machine struct {
+	c     *cluster
+	judge *judge
+	// values numbers the contents.
+	values int
+}
+
+func newMachine(t *rapid.T) *machine {
+	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
+	m := &machine{judge: c.judge, c: c}
+	m.c.countsTerminating = rapid.Bool().Draw(t, "Pods that shut down are counted")
+	m.c.now = noon.Add(time.Duration(rapid.IntRange(0, 999).Draw(t, "start")) * time.Millisecond)
+	for _, name := range allSources {
+		m.c.write(name, m.fresh("a", "b"))
+		m.c.pass(millis(t, "apart", 0, 300, 2000, 60000))
+	}
+	for i := range rapid.IntRange(1, 3).Draw(t, "workloads") {
+		kind := rapid.SampledFrom(everyKind).Draw(t, "kind")
+		m.c.create(workloadKey{kind, fmt.Sprintf("web%d", i)}, drawSpec(t, kind), drawPace(t))
+	}
+	m.c.editPolicy("first", func(p *v1alpha1.KickPolicySpec) { *p = drawPolicy(t) })
+	m.c.pass(millis(t, "before", 0, 500, 5000, 3600000))
+	m.c.ttl = time.Duration(oneOf(t, "TTL", 180, 180, 1)) * time.Minute
+	m.c.startManager(drawLatency(t), drawSkew(t))
+	return m
+}
+
+// fresh is a content that was never there before.
+func (m *machine) fresh(keys ...string) map[string]string {
+	data := map[string]string{}
+	for _, key := range keys {
+		m.values++
+		data[key] = fmt.Sprintf("%s-%d", contentMark, m.values)
+	}
+	return data
+}
+
+func drawSpec(t *rapid.T, kind v1alpha1.WorkloadKind) workloadSpec {
+	spec := workloadSpec{replicas: rapid.SampledFrom([]int32{0, 1, 2, 3, 3, 9}).Draw(t, "replicas")}
+	spec.id.shape = rapid.IntRange(0, len(shapes)-1).Draw(t, "shape")
+	if kind != v1alpha1.Deployment {
+		spec.onDelete = rapid.IntRange(0, 7).Draw(t, "on delete") == 0
+	}
+	if kind == v1alpha1.StatefulSet && !spec.onDelete {
+		spec.partition = int32(max(0, rapid.IntRange(-6, 1).Draw(t, "partition")))
+	}
+	return spec
+}
+
+func drawPace(t *rapid.T) pace {
+	return pace{
+		controller: millis(t, "controller", 10, 10, 40, 700, 5000), pull: millis(t, "pull", 20, 100, 600, 3000, 300000),
+		initial: millis(t, "initial", 400, 400, 300000), boot: millis(t, "boot", 100, 1000, 8000, 120000),
+		refresh: millis(t, "refresh", 1000, 59000, 115000), stop: millis(t, "stop", 700, 700, 700, 12000, 600000),
+		stuck: rapid.IntRange(0, 9).Draw(t, "stuck") == 0,
+	}
+}
+
+func drawLatency(t *rapid.T) time.Duration {
+	return millis(t, "latency", 0, 1, 40, 900, 4000, 70000)
+}
+
+func drawSkew(t *rapid.T) time.Duration {
+	return millis(t, "skew", 0, 0, 0, 0, 301, -301, 1703, -1703, 2707, -2707, 3600123, -3600123, 86400123)
+}
+
+func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
+	often := func(label string, n int) bool { return rapid.IntRange(0, n).Draw(t, label) == 0 }
+	p.Suspend, p.DryRun = often("suspend", 9), often("dry run", 9)
+	if often("select", 3) {
+		p.Discovery.WorkloadSelector.MatchLabels = map[string]string{"app": "web"}
+	}
+	if often("depend", 3) {
+		p.Discovery.DependencySelector = &metav1.LabelSelector{MatchLabels: map[string]string{"tier": "db"}}
+	}
+	if often("by key", 3) {
+		p.Discovery.Granularity = v1alpha1.GranularityKey
+	}
+	p.Schedule.Windows = rapid.SampledFrom([][]v1alpha1.Window{nil, nil, nil, {allowFour}, {denyFive}, {allowFour, denyFive}, {unreadable}}).
+		Draw(t, "windows")
+	seconds := func(label string, choices ...int) *metav1.Duration {
+		return &metav1.Duration{Duration: time.Duration(rapid.SampledFrom(choices).Draw(t, label)) * time.Second}
+	}
+	p.Restart = v1alpha1.Restart{
+		QuietPeriod: seconds("quiet", 0, 0, 5, 90), MaxQuiet: seconds("max quiet", 60, 20, 300), MinInterval: seconds("interval", 0, 0, 30, 600),
+		RolloutDeadline: seconds("deadline", 900, 120),
+	}
+	if often("flux", 4) {
+		waits := !often("windows alone", 3)
+		p.GitOps = v1alpha1.GitOps{Provider: v1alpha1.ProviderFlux, RequireReconciled: &waits}
+	}
+	if often("limit", 3) {
+		one := int32(1)
+		p.Restart.MaxConcurrent = &one
+	}
+	return p
+}
+
+func oneOf[T any](t *rapid.T, label string, choices ...T) T {
+	return rapid.SampledFrom(choices).Draw(t, label)
+}
+
+func millis(t *rapid.T, label string, choices ...time.Duration) time.Duration {
+	return oneOf(t, label, choices...) * time.Millisecond
+}
+
+// settle lets everything hold still, permits everything, and waits.
+func (m *machine) settle() {
+	c := m.c
+	m.permit()
+	for i := 0; i < 24 && (i < 2 || m.open() != ""); i++ {
+		c.pass(30 * time.Minute)
+		m.replaceByHand(c.touchedAt.Add(settledAfter))
+	}
+	if open := m.open(); open != "" {
+		m.judge.fail("I2: still open after twelve hours: %s", open)
+	}
+	for _, w := range c.sortedWorkloads() {
+		if r := c.objects.request(w.key); r != nil && r.Status.Phase == v1alpha1.PhaseFailed {
+			m.judge.counts[givenUp]++
+			continue
+		}
+		m.judge.carry(w.live(), c.truth(w), "settled")
+	}
+	m.judge.report()
+	m.idle(c.managers[0])
+	m.judge.report()
+}
+
+// permit ends all that hinders a restart.
+func (m *machine) permit() {
+	c := m.c
+	for len(c.managers) > 1 {
+		c.managers[1].stop()
+	}
+	c.pass(time.Hour) // for those that are down
+	for len(c.managers) > 1 {
+		c.managers[1].stop()
+	}
+	if len(c.managers) == 0 { // The last one was killed at a write of that hour.
+		c.startManager(0, 0)
+	}
+	c.denies = false
+	c.managers[0].beforeWrite = nil
+	for _, object := range c.objects.all("KickPolicy") {
+		c.editPolicy(object.GetName(), func(p *v1alpha1.KickPolicySpec) {
+			p.Suspend, p.DryRun = false, false
+			if slices.Contains(p.Schedule.Windows, unreadable) {
+				p.Schedule.Windows = nil
+			}
+		})
+	}
+	for _, name := range allSources {
+		data := m.fresh("a", "b", "c")
+		if present := c.sources[name]; present != nil {
+			maps.Copy(data, present.data)
+		}
+		c.write(name, data)
+	}
+	for _, w := range c.sortedWorkloads() {
+		w.pace.stuck = false
+		c.reconcile(w.key, inSync)
+		w.respec(func(s *workloadSpec) { s.paused, s.partition = false, 0 })
+	}
+}
+
+// open names what has not come to an end.
+func (m *machine) open() string {
+	var open []string
+	for _, w := range m.c.sortedWorkloads() {
+		if r := m.c.objects.request(w.key); r != nil && !r.Status.Phase.Terminal() {
+			open = append(open, fmt.Sprintf("%s %s/%s", r.Name, r.Status.Phase, reasonOf(&r.Status)))
+		}
+		if !w.completed {
+			open = append(open, w.key.String())
+		}
+	}
+	return strings.Join(open, ", ")
+}
+
+// replaceByHand deletes the old Pods of workloads with the strategy OnDelete: the Pods of a former template, and the Pods from before
+// the given time while a request is open.
+func (m *machine) replaceByHand(lastChange time.Time) {
+	for _, w := range m.c.sortedWorkloads() {
+		r := m.c.objects.request(w.key)
+		for _, p := range w.live() {
+			awaited := r != nil && !r.Status.Phase.Terminal() && p.created.Before(lastChange)
+			if w.spec.onDelete && (p.revision.id != w.spec.id || awaited) {
+				w.deletePod(p)
+			}
+		}
+	}
+}
+
+// idle checks that KICK writes nothing while nothing happens, however often it reconciles.
+func (m *machine) idle(leader *manager) {
+	reconcileAll := func(then time.Duration) {
+		for _, name := range allSources {
+			leader.changes.Add(sourceKey(name))
+		}
+		for key := range m.c.workloads {
+			leader.restarts.Add(key.queued())
+		}
+		m.c.pass(then)
+	}
+	reconcileAll(6 * time.Hour)
+	before := m.judge.writes
+	for range 5 {
+		reconcileAll(time.Minute)
+	}
+	if n := m.judge.writes - before; n > 0 {
+		m.judge.fail("%d writes, and nothing has happened", n)
+	}
+}

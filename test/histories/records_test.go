@@ -1,0 +1,141 @@
+package histories
+
+import (
+	"maps"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
+	sources "github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
+)
+
+// sighting is a read of a source by a manager.
+type sighting struct {
+	name            deps.Source
+	resourceVersion string
+	// old is the manager's record before the read, or nil.
+	old *observation.Record
+	// written is the date that the API server shows. at is the true time of the read, and clock the manager's.
+	written, at, clock time.Time
+}
+
+// version names one entry in the history of a source.
+type version struct {
+	name   deps.Source
+	number int
+}
+
+// dating names a change by its date on record.
+type dating struct {
+	name deps.Source
+	at   time.Time
+}
+
+func sourceKey(name deps.Source) sources.Key { return sources.Key{Namespace: namespace, Source: name} }
+
+// records returns the ledger as the API server stores it.
+func (c *cluster) records() facts.Records {
+	return must(ledger.Read(silent, c, kickNamespace, namespace))
+}
+
+// reads takes note if a manager reads a source.
+func (j *judge) reads(m *manager, at address) {
+	if at.kind == "KickLedger" {
+		clear(m.sightings) // The manager has lost a race and takes over the records of the winner.
+	}
+	name := deps.Source{Kind: v1alpha1.SourceKind(at.kind), Name: at.name}
+	if s := j.c.sources[name]; s != nil {
+		m.sightings[name] = sighting{name, j.c.objects[at].GetResourceVersion(), m.ledger.Get(sourceKey(name)), s.written, j.c.now, m.clock.Now()}
+	}
+}
+
+// recorded checks the records that a manager has made of its last reads.
+func (j *judge) recorded(m *manager, records facts.Records) {
+	for _, name := range allSources {
+		s, read := m.sightings[name]
+		if record := records.Get(sourceKey(name)); read && record != nil && record.ResourceVersion == s.resourceVersion {
+			j.tell("%s: change %d of %s is dated %s", m, j.c.contentAt[s.resourceVersion], name, record.ChangedAt.UTC().Format(clockFormat))
+			if doubt := j.dated(s, record.ChangedAt); doubt != "" {
+				j.doubts[dating{name, record.ChangedAt.UTC()}] = doubt
+				j.counts[doubt+" (dates)"]++
+			}
+		}
+	}
+	clear(m.sightings)
+}
+
+// dated checks the date on record against the history. It returns the known limit that makes the date too early, if any.
+func (j *judge) dated(s sighting, date time.Time) string {
+	history, seen := j.c.history[s.name], j.c.contentAt[s.resourceVersion]
+	if s.old == nil {
+		return j.datedFirst(s, history[seen], date)
+	}
+	before := j.c.contentAt[s.old.ResourceVersion]
+	for number := before + 1; number < seen; number++ {
+		j.unseen[version{s.name, number}] = true
+	}
+	switch same := maps.Equal(history[before].data, history[seen].data); {
+	case same && !date.Equal(s.old.ChangedAt):
+		j.fail("I6: %s is the same, and its date moves from %s to %s", s.name, s.old.ChangedAt, date)
+	case !same && !date.After(s.old.ChangedAt):
+		j.fail("I2: %s has changed, and its date stays %s", s.name, date)
+	case !same:
+		return j.datedChange(s, history[seen], date)
+	}
+	return ""
+}
+
+func (j *judge) datedFirst(s sighting, last change, date time.Time) string {
+	switch early := last.at.Sub(date); {
+	case !date.Equal(s.written):
+		j.fail("I1: the first sight of %s is dated %s, and the API server says %s", s.name, date, s.written)
+	case early <= 0:
+	case early < time.Second:
+		return wholeSeconds
+	case last.undated:
+		return removedUnseen
+	default:
+		j.fail("I1: the first sight of %s is dated %s before its change", s.name, early)
+	}
+	return ""
+}
+
+func (j *judge) datedChange(s sighting, last change, date time.Time) string {
+	byServer := s.written.After(s.old.LastWrite)
+	ahead := date.After(s.clock) && date.After(s.old.ChangedAt.Add(observation.Precision))
+	switch early := last.at.Sub(date); {
+	case ahead && byServer && !date.Before(s.written.Add(time.Second)), ahead && !byServer && !date.Equal(s.written):
+		j.fail("I6: a change of %s, written in the second %s and read at %s, is dated %s", s.name, s.written, s.clock, date)
+	case early <= 0:
+	case byServer && early < time.Second && date.After(s.written): // Still later than every start in that second.
+	case byServer && last.undated && early > time.Second:
+		return removedAfter
+	case last.undated && early <= tolerance && s.clock.Before(s.at):
+		return clockLate
+	default:
+		j.fail("I2: the change of %s at %s is dated %s (clock %s)", s.name, last.at, date, s.clock)
+	}
+	return ""
+}
+
+// observed reports whether all sources of a new workload are on record, delivered, and older than the workload.
+func (j *judge) observed(w *workload) bool {
+	names := shapes[w.spec.id.shape].sources()
+	if len(j.c.managers) != 1 || j.c.managers[0].working {
+		return false // Two leaders may deliver a change twice, and a stalled leader late.
+	}
+	for _, name := range names {
+		// The manager may not know yet that a second leader has delivered a change.
+		for _, records := range []facts.Records{j.c.records(), j.c.managers[0].ledger} {
+			record := records.Get(sourceKey(name))
+			if record == nil || record.Pending || j.c.contentAt[record.ResourceVersion] != j.c.content(name).version ||
+				record.ChangedAt.After(w.created) {
+				return false
+			}
+		}
+	}
+	return len(names) > 0
+}

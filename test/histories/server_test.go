@@ -1,0 +1,249 @@
+package histories
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/request"
+)
+
+// The namespace of the workloads, and KICK's own.
+const namespace, kickNamespace = "shop", "kick-system"
+
+// cluster is the model. Its clock is the truth.
+type cluster struct {
+	now     time.Time
+	agenda  []entry
+	counter int
+	// chance picks the order in which managers work on their queues.
+	chance *rand.Rand
+
+	objects   store
+	sources   map[deps.Source]*source
+	history   map[deps.Source][]change
+	workloads map[workloadKey]*workload
+	owners    map[workloadKey]reconciling
+	// contentAt and specAt give the content version of a source and the spec of a workload for each resourceVersion.
+	contentAt map[string]int
+	specAt    map[string]workloadSpec
+	// removedAt is when each source was last deleted.
+	removedAt map[deps.Source]time.Time
+	// ruledAt is when a policy was last written, and touchedAt when a policy or a source was.
+	ruledAt, touchedAt time.Time
+
+	// denies makes the API server refuse stamps.
+	denies bool
+	// countsTerminating is true if the status of a Deployment counts the Pods that shut down.
+	countsTerminating bool
+	// ttl is how long managers keep a request that has ended.
+	ttl      time.Duration
+	managers []*manager
+	judge    *judge
+}
+
+func newCluster(t reporter, seed uint64) *cluster {
+	c := &cluster{
+		now: noon, chance: rand.New(rand.NewPCG(seed, 0)), ttl: 3 * time.Hour, objects: store{},
+		sources: map[deps.Source]*source{}, history: map[deps.Source][]change{}, removedAt: map[deps.Source]time.Time{},
+		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]reconciling{},
+		contentAt: map[string]int{}, specAt: map[string]workloadSpec{},
+	}
+	c.judge = newJudge(t, c)
+	return c
+}
+
+// id returns the next number for a resourceVersion, a UID or a name.
+func (c *cluster) id() string {
+	c.counter++
+	return strconv.Itoa(c.counter)
+}
+
+// store holds the objects of the API server or of a cache. A stored object is never modified.
+type store map[address]client.Object
+
+// address names an object. No two namespaces of the model share a name.
+type address struct{ kind, name string }
+
+func addressOf(object client.Object) address { return address{kindOf(object), object.GetName()} }
+
+func kindOf(object runtime.Object) string {
+	if metadata, ok := object.(*metav1.PartialObjectMetadata); ok {
+		return metadata.Kind
+	}
+	return strings.TrimSuffix(reflect.TypeOf(object).Elem().Name(), "List")
+}
+
+func copyInto(target, object client.Object) {
+	reflect.ValueOf(target).Elem().Set(reflect.ValueOf(object.DeepCopyObject()).Elem())
+}
+
+func notFound(name string) error { return apierrors.NewNotFound(schema.GroupResource{}, name) }
+
+// Get implements client.Reader.
+func (s store) Get(_ context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
+	object := s[address{kindOf(target), key.Name}]
+	if object == nil {
+		return notFound(key.Name)
+	}
+	copyInto(target, object)
+	return nil
+}
+
+// List implements client.Reader. A field selector stands for the index of workloads by their sources.
+func (s store) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
+	wanted := (&client.ListOptions{}).ApplyOptions(options)
+	var items []runtime.Object
+	for _, object := range s.all(kindOf(list)) {
+		if wanted.FieldSelector != nil {
+			name, _ := wanted.FieldSelector.RequiresExactMatch(workloads.ReferenceIndex)
+			if !slices.Contains(workloads.References(object), name) {
+				continue
+			}
+		}
+		if wanted.Namespace == "" || wanted.Namespace == object.GetNamespace() {
+			items = append(items, object.DeepCopyObject())
+		}
+	}
+	return meta.SetList(list, items)
+}
+
+// all returns the objects of a kind, sorted by name.
+func (s store) all(kind string) []client.Object {
+	var found []client.Object
+	for at, object := range s {
+		if at.kind == kind {
+			found = append(found, object)
+		}
+	}
+	slices.SortFunc(found, func(a, b client.Object) int { return cmp.Compare(a.GetName(), b.GetName()) })
+	return found
+}
+
+// request returns the request of a workload, or nil.
+func (s store) request(key workloadKey) *v1alpha1.KickRequest {
+	found, _ := s[requestAddress(key)].(*v1alpha1.KickRequest)
+	return found
+}
+
+func requestAddress(key workloadKey) address {
+	return address{"KickRequest", request.Name(key.kind, key.name)}
+}
+
+// Get implements client.Reader for the API server. Every node is ready.
+func (c *cluster) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
+	if node, ok := target.(*corev1.Node); ok {
+		node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
+		return nil
+	}
+	return c.objects.Get(ctx, key, target)
+}
+
+// List implements client.Reader for the API server. Nobody watches Pods and revisions, so they are rendered on demand.
+func (c *cluster) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	wanted := (&client.ListOptions{}).ApplyOptions(options)
+	if wanted.LabelSelector == nil {
+		return c.objects.List(ctx, list, options...)
+	}
+	for _, w := range c.workloads {
+		if !wanted.LabelSelector.Matches(labels.Set(w.podLabels())) {
+			continue
+		}
+		switch list := list.(type) {
+		case *corev1.PodList:
+			list.Items = w.listPods(wanted.Raw != nil && wanted.Raw.ResourceVersion == "0")
+		case *appsv1.ReplicaSetList:
+			list.Items = w.replicaSets()
+		case *appsv1.ControllerRevisionList:
+			list.Items = w.controllerRevisions()
+		}
+	}
+	return nil
+}
+
+// put stores an object under a new resourceVersion, tells the watches, and returns that version.
+func (c *cluster) put(object client.Object) string {
+	object.SetResourceVersion(c.id())
+	if object.GetUID() == "" {
+		object.SetUID(types.UID(c.id()))
+		object.SetCreationTimestamp(metav1.NewTime(c.second()))
+	}
+	c.objects[addressOf(object)] = object
+	for _, m := range c.managers {
+		m.watch(addressOf(object), object)
+	}
+	return object.GetResourceVersion()
+}
+
+// drop deletes an object, if it exists, and tells the watches.
+func (c *cluster) drop(at address) {
+	if c.objects[at] == nil {
+		return
+	}
+	delete(c.objects, at)
+	for _, m := range c.managers {
+		m.watch(at, nil)
+	}
+}
+
+// collectGarbage deletes the requests whose owners are gone.
+func (c *cluster) collectGarbage() {
+	for _, r := range c.objects.all("KickRequest") {
+		for _, owner := range r.GetOwnerReferences() {
+			if w := c.objects[address{owner.Kind, owner.Name}]; w == nil || w.GetUID() != owner.UID {
+				c.drop(addressOf(r))
+			}
+		}
+	}
+}
+
+func (c *cluster) loseLedger() {
+	c.judge.tell("the ledger is lost")
+	c.drop(address{"KickLedger", namespace})
+	c.judge.scopeChanged()
+}
+
+// editPolicy changes a policy, or creates it.
+func (c *cluster) editPolicy(name string, edit func(*v1alpha1.KickPolicySpec)) {
+	p := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	if present := c.objects[addressOf(p)]; present != nil {
+		copyInto(p, present)
+	}
+	edit(&p.Spec)
+	p.Generation++
+	c.ruledAt, c.touchedAt = c.now, c.now
+	c.judge.tell("policy %s is %s", name, encode(p.Spec))
+	c.judge.scopeChanged()
+	c.put(p)
+}
+
+func (c *cluster) deletePolicy(name string) {
+	c.ruledAt, c.touchedAt = c.now, c.now
+	c.judge.tell("policy %s is deleted", name)
+	c.judge.scopeChanged()
+	c.drop(address{"KickPolicy", name})
+}
+
+func (c *cluster) sortedWorkloads() []*workload {
+	return slices.SortedFunc(maps.Values(c.workloads), func(a, b *workload) int { return cmp.Compare(a.key.name, b.key.name) })
+}

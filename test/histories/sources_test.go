@@ -1,0 +1,159 @@
+package histories
+
+import (
+	"maps"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// source is a Secret or ConfigMap that exists.
+type source struct {
+	uid     types.UID
+	labels  map[string]string
+	created time.Time
+	// written is the date the API server keeps for the managers that own content.
+	written time.Time
+	data    map[string]string
+}
+
+// change is a change of the content of a source.
+type change struct {
+	at   time.Time
+	data map[string]string
+	// undated changes leave no trace in managedFields.
+	undated bool
+}
+
+// content is what can be read of a source at some time.
+type content struct {
+	// version counts the changes of the source; -1 is that of a source that does not exist.
+	version int
+	data    map[string]string
+	readAt  time.Time
+}
+
+// content reads a source.
+func (c *cluster) content(name deps.Source) content {
+	present := c.sources[name]
+	if present == nil {
+		return content{version: -1, readAt: c.now}
+	}
+	return content{version: len(c.history[name]) - 1, data: present.data, readAt: c.now}
+}
+
+// provides reports whether a container with this use can start.
+func (c *cluster) provides(u use) bool {
+	present := c.sources[u.source]
+	if present == nil {
+		return !u.required()
+	}
+	if key := u.requiredKey(); key != "" {
+		_, found := present.data[key]
+		return found
+	}
+	return true
+}
+
+// write gives a source new content. Whoever writes it owns its content.
+func (c *cluster) write(name deps.Source, data map[string]string) {
+	present := c.sources[name]
+	if present == nil {
+		present = &source{uid: types.UID(c.id()), created: c.second(), written: c.second(), labels: map[string]string{"tier": "db"}}
+		c.sources[name] = present
+		if history := c.history[name]; len(history) == 0 || !maps.Equal(history[len(history)-1].data, data) {
+			// The date of one that was deleted a moment ago may be the same.
+			c.history[name] = append(history, change{at: c.now, data: data, undated: c.removedAt[name].After(c.second())})
+		}
+		present.data = data
+		c.judge.tell("%s is created with %v", name, data)
+		c.sourceMoved(name, present)
+		return
+	}
+	if maps.Equal(present.data, data) {
+		return
+	}
+	// The API server does not date a write that only removes keys, nor a second write in one second.
+	undated := onlyRemoves(present.data, data) || !c.second().After(present.written)
+	if !onlyRemoves(present.data, data) {
+		present.written = c.second()
+	}
+	c.history[name] = append(c.history[name], change{at: c.now, data: data, undated: undated})
+	present.data = data
+	c.judge.tell("%s changes to %v, undated %v", name, data, undated)
+	c.sourceMoved(name, present)
+	c.judge.sourceChanged(name)
+}
+
+func onlyRemoves(before, after map[string]string) bool {
+	for key, value := range after {
+		if old, found := before[key]; !found || old != value {
+			return false
+		}
+	}
+	return true
+}
+
+// annotate writes metadata only, by a manager that owns content or by another one.
+func (c *cluster) annotate(name deps.Source, byOwner bool) {
+	present := c.sources[name]
+	if byOwner {
+		present.written = c.second()
+	}
+	c.sourceMoved(name, present)
+}
+
+func (c *cluster) relabel(name deps.Source, labels map[string]string) {
+	c.sources[name].labels = labels
+	c.judge.tell("%s has the labels %v", name, labels)
+	c.sourceMoved(name, c.sources[name])
+	c.judge.sourceChanged(name)
+}
+
+func (c *cluster) remove(name deps.Source) {
+	delete(c.sources, name)
+	c.removedAt[name] = c.now
+	c.judge.tell("%s is deleted", name)
+	c.drop(sourceAddress(name))
+	c.judge.sourceChanged(name)
+	c.scheduleRefresh()
+}
+
+// sourceMoved stores the present state of a source.
+func (c *cluster) sourceMoved(name deps.Source, s *source) {
+	meta := metav1.ObjectMeta{
+		Namespace: namespace, Name: name.Name, UID: s.uid, Labels: s.labels, CreationTimestamp: inSeconds(s.created),
+		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "editor", Time: new(inSeconds(s.written))}},
+	}
+	var object client.Object = &corev1.ConfigMap{ObjectMeta: meta, Data: s.data}
+	if name.Kind == v1alpha1.Secret {
+		data := map[string][]byte{}
+		for key, value := range s.data {
+			data[key] = []byte(value)
+		}
+		object = &corev1.Secret{ObjectMeta: meta, Data: data}
+	}
+	c.contentAt[c.put(object)] = c.content(name).version
+	c.scheduleRefresh()
+}
+
+func sourceAddress(name deps.Source) address { return address{string(name.Kind), name.Name} }
+
+// scheduleRefresh lets the kubelets look after running Pods, each in its time. They do so all the time, which changes nothing as long as no
+// source does.
+func (c *cluster) scheduleRefresh() {
+	c.touchedAt = c.now
+	for _, w := range c.sortedWorkloads() {
+		for _, p := range w.pods {
+			if p.volumes != nil {
+				p.after(w.pace.refresh, p.routine)
+			}
+		}
+	}
+}

@@ -1,0 +1,263 @@
+package histories
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/request"
+)
+
+// kicks are the restarts of a workload by KICK.
+type kicks struct {
+	value   string
+	at      time.Time
+	by      *manager
+	request types.UID
+	dates   map[deps.Source]time.Time
+	// wish is the last that they fulfilled, nil for none.
+	wish *v1alpha1.ManualRestart
+	// removed tells that somebody has taken the stamp away since, though it may be back.
+	removed bool
+}
+
+// weigh checks a stamp when it is decided. A manager may decide on an outdated cache, so a broken promise is only an objection so far.
+func (j *judge) weigh(d *decision) {
+	j.permitted(d)
+	j.limited(d)
+	j.undisturbed(d)
+	j.caused(d)
+	if !d.asked() {
+		j.restrained(d)
+		j.needed(d)
+	}
+}
+
+func (d *decision) object(format string, args ...any) { d.objection = fmt.Sprintf(format, args...) }
+
+// asked reports whether a person's wish for a restart is open. Removing the stamp that answered a wish opens the wish again.
+func (d *decision) asked() bool {
+	last, wish := d.w.kicks, d.Facts.Manual
+	return wish != nil && (!equality.Semantic.DeepEqual(wish, last.wish) || last.removed || last.request != d.Request.UID)
+}
+
+// stamps checks a stamp when the API server accepts it.
+func (j *judge) stamps(m *manager, w *workload, value string) {
+	j.stamped++
+	j.tell("%s stamps %s with %s", m, w.key, value)
+	d := m.decisions[w.key]
+	switch {
+	case d.Step.Stamp != value || !j.onRecord[value]:
+		j.fail("%s gets a stamp that was not decided and stored first", w.key)
+	case d.Workload.UID() != w.uid || d.spec.id != w.spec.id:
+		j.fail("I6: %s is stamped, and another template was judged", w.key)
+	case w.spec.paused:
+		j.fail("I5: %s is stamped while it is paused", w.key)
+	case w.spec.id.stamp == value:
+		j.fail("%s is stamped with the value it carries", w.key)
+	case d.objection != "":
+		j.fail("%s", d.objection)
+	default:
+		j.once(d)
+	}
+	w.kicks = kicks{value: value, at: d.Now, by: m, request: d.Request.UID, dates: maps.Clone(d.Facts.Changes), wish: d.Facts.Manual}
+}
+
+// permitted is I5: every link of the gate allows the stamp, as far as the manager knows.
+func (j *judge) permitted(d *decision) {
+	switch {
+	case !d.rules.act():
+		d.object("I5: %s is stamped, and no policy that acts selects it", d.w.key)
+	case !d.rules.open(d.Now) && !(d.asked() && d.Facts.Manual.Override):
+		d.object("I5: %s is stamped outside its windows", d.w.key)
+	case !d.rules.reconciled(j.c.owners[d.w.key]) && !(d.asked() && d.Facts.Manual.Override):
+		d.object("I5: %s is stamped, and its owner is %+v", d.w.key, j.c.owners[d.w.key])
+	}
+	for _, u := range shapes[d.spec.id.shape].uses {
+		if d.objects[sourceAddress(u.source)] == nil && u.required() {
+			d.object("I5: %s is stamped, and new Pods would not start without %s", d.w.key, u.source)
+		}
+	}
+}
+
+// limited checks I5 for maxConcurrent. A manager need not count restarts that a second leader began beside it.
+func (j *judge) limited(d *decision) {
+	for _, p := range d.rules {
+		others := 0
+		for _, w := range j.c.workloads {
+			if w != d.w && d.m.countsAgainst(w, p) {
+				others++
+			}
+		}
+		last := d.m.decisions[d.w.key]
+		hasSlot := holdsSlot(&d.Request.Status) || last != nil && (last.Step.Stamp != "" || holdsSlot(&last.Step.Status))
+		if limit := p.Spec.Restart.MaxConcurrent; limit != nil && others >= int(*limit) && !hasSlot {
+			d.object("I5: %s is stamped, and %d are restarting under policy %s", d.w.key, others, p.Name)
+		}
+	}
+}
+
+// countsAgainst reports whether a workload is restarting under a policy, and the manager knows it.
+func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
+	r, last := m.c.objects.request(w.key), m.decisions[w.key]
+	switch {
+	case r == nil || r.Spec.TargetRef.UID != w.uid || !holdsSlot(&r.Status):
+		return false
+	case last == nil:
+		return m.since.Equal(m.c.now) && r.Status.CurrentRollout.StartedAt.Add(tolerance).Before(m.since) &&
+			slices.Contains(rulesFor(m.cache, w.labels), p)
+	default:
+		return last.Request.UID == r.UID && holdsSlot(&last.Step.Status) && slices.Contains(last.rules, p)
+	}
+}
+
+func holdsSlot(s *v1alpha1.KickRequestStatus) bool {
+	reason := reasonOf(s)
+	replaced := s.CurrentRollout != nil && s.CurrentRollout.ReplacedAt != nil
+	return s.Phase == v1alpha1.PhaseExecuting && !replaced && (reason == v1alpha1.ReasonStamping || reason == v1alpha1.ReasonRollingOut)
+}
+
+// undisturbed: no stamp comes over a rollout that comes further.
+func (j *judge) undisturbed(d *decision) {
+	status := d.w.status
+	shrinks := status.updated == status.replicas && status.replicas > d.w.spec.replicas // Of the new Pods there are only too many.
+	still := j.c.now.Sub(d.w.steppedAt)
+	seen := tolerance + d.w.pace.controller // What comes further shows in the status only when the workload controller writes it.
+	if d.w.completed || shrinks || d.w.gaveUp() || still >= d.rules.deadline()-seen {
+		return
+	}
+	revision := d.w.revisionOf(d.w.spec.id)
+	if revision == nil || revision.createdAt.After(d.w.changedAt) || d.w.steppedAt.After(d.w.changedAt) {
+		d.object("%s is stamped %s after its rollout came further, which began %s ago", d.w.key, still, j.c.now.Sub(d.w.changedAt))
+	}
+	j.counts[intoRollback]++
+}
+
+// clockDifference is how far ahead the clock that made a restart may have been for it to count.
+const clockDifference = time.Minute
+
+// restrained checks quiet period and minimum interval.
+func (j *judge) restrained(d *decision) {
+	still := d.w.spec.id.stamp == d.w.kicks.value && d.w.kicks.by == d.m
+	interval := d.rules.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.MinInterval })
+	last := d.w.kicks.at
+	if d.w.kicks.request != d.Request.UID {
+		last, _ = time.Parse(time.RFC3339Nano, d.w.kicks.value) // All that is left of a restart whose request was deleted.
+	}
+	ahead := last.Sub(d.Now)
+	repeated := d.Step.Status.CurrentRollout.Attempts > 0 // A removed stamp, even one that has come back since.
+	// A stamp by itself replaces no Pod where that is done by hand.
+	if still && !d.w.spec.onDelete && !repeated && interval > 0 && ahead > tolerance-interval && ahead <= clockDifference {
+		d.object("I5: %s is stamped at %s after %s", d.w.key, d.Now, last)
+	}
+	// A successor whose clock is a little behind carries out what was decided before it.
+	decidedAt := d.Now
+	if at, err := time.Parse(time.RFC3339Nano, d.Step.Stamp); err == nil && at.After(decidedAt) {
+		decidedAt = at
+	}
+	quiet := d.rules.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.QuietPeriod })
+	most := d.rules.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.MaxQuiet })
+	if record := d.Request.Status.CurrentRollout; record != nil && record.Stamp == d.Step.Stamp && !j.c.ruledAt.Before(record.StartedAt.Add(-tolerance)) {
+		return // It was decided under other policies.
+	}
+	opened := d.Step.Status.OpenSince()
+	open := request.Uncovered(&d.Request.Status, d.Facts.Changes)
+	for name, at := range d.Facts.Changes {
+		covered := !at.After(d.w.kicks.dates[name])
+		decidedAt := decidedAt
+		// The same, where the ledger was lost with the leader and the successor decides anew.
+		if record := d.Request.Status.CurrentRollout; record != nil && open[name].IsZero() && record.StartedAt.After(decidedAt) {
+			decidedAt = record.StartedAt.Time
+		}
+		if quiet > 0 && !covered && decidedAt.Before(at.Add(min(quiet, most))) && decidedAt.Before(opened.Add(most)) {
+			d.object("I5: %s is stamped %s after a change of %s", d.w.key, decidedAt.Sub(at), name)
+		}
+	}
+}
+
+// once is I6: a stamp that is still on the template and whose request is still there is followed by another one only
+// for a later change.
+func (j *judge) once(d *decision) {
+	last := d.w.kicks
+	if d.asked() || last.value == "" || last.value != d.w.spec.id.stamp || last.request != d.Request.UID {
+		return
+	}
+	for name, at := range d.Facts.Changes {
+		if at.After(last.dates[name]) {
+			return
+		}
+	}
+	j.fail("I6: %s is stamped again for changes that its stamp %s covers", d.w.key, last.value)
+}
+
+// caused: what a restart is said to be about has changed since the last one.
+func (j *judge) caused(d *decision) {
+	last, known := d.w.kicks, d.w.kicks.request == d.Request.UID && d.w.kicks.value == d.w.spec.id.stamp
+	if len(d.Step.Status.Causes) == 0 {
+		d.object("%s is stamped, and no cause is named", d.w.key)
+	}
+	lacked := map[deps.Source]bool{} // by Pods that a partition or their strategy has kept, as far as can be told
+	for _, o := range j.c.compare(d.w.live(), d.view) {
+		lacked[o.r.use.source] = lacked[o.r.use.source] || o.unproven()
+	}
+	for _, cause := range d.Step.Status.Causes {
+		name := deps.Source{Kind: cause.Kind, Name: cause.Name}
+		switch {
+		case cause.Kind == v1alpha1.Manual && !d.asked() && !cause.ChangedAt.After(last.at) && !d.w.startedBefore(cause.ChangedAt.Time):
+			d.object("%s is said to be restarted for %s, whose wish was fulfilled", d.w.key, cause.Name)
+		case cause.Kind == v1alpha1.Manual:
+		case !d.Facts.Changes[name].Equal(cause.ChangedAt.Time):
+			d.object("%s is said to be restarted for the change of %s at %s, the last is of %s", d.w.key, name, cause.ChangedAt, d.Facts.Changes[name])
+		case known && !cause.ChangedAt.After(last.dates[name]) && !lacked[name]:
+			d.object("%s is said to be restarted for %s, which has not changed since the last restart", d.w.key, name)
+		}
+	}
+}
+
+// startedBefore reports whether some container has been running since before an instant.
+func (w *workload) startedBefore(at time.Time) bool {
+	return slices.ContainsFunc(w.live(), func(p *pod) bool {
+		return slices.ContainsFunc(p.containers, func(k *container) bool { return (k.running || k.ended) && inSeconds(k.started).Time.Before(at) })
+	})
+}
+
+// needed is I1 and I6: some running container has not read the last change of a source, or cannot be told from one.
+func (j *judge) needed(d *decision) {
+	cause := ""
+	for _, o := range j.c.compare(d.w.live(), d.view) {
+		if o.behind() {
+			return
+		}
+		date := d.Facts.Changes[o.r.use.source]
+		switch {
+		case d.Facts.Evidence.PodsLate && j.c.now.Sub(o.k.started) <= lateBy:
+			cause = lateList
+		case !d.Facts.Evidence.PodsRead && o.k.restarts > 0 && o.k.started.After(d.Facts.Evidence.RunsSince):
+			cause = quietCrash
+		case !o.bound().Before(date):
+		case date.After(o.r.at):
+			cause = datedLate
+		case o.r.use.files() && !o.k.started.Truncate(time.Second).Before(date):
+			cause = oldFiles
+		default:
+			cause = sameSecond
+		}
+	}
+	if cause == "" && (!d.w.completed || !d.Facts.Evidence.Rollout.Complete) {
+		cause = overtaking
+	}
+	if cause == "" && !d.Facts.Evidence.PodsRead && countReady(d.w.live()) < int(d.w.spec.replicas) {
+		cause = quietCrash
+	}
+	if cause == "" {
+		d.object("I1, I6: %s is stamped, and every container carries every change", d.w.key)
+	}
+	j.counts[cause]++
+}
