@@ -20,3 +20,9 @@ const (
 	quickestP50 = 9 * time.Millisecond
 	quickestP99 = 20 * time.Millisecond
 )
+
+// adoptionWrites scales the budget of shape S: each workload takes two writes, and the namespaces share the rest.
+func adoptionWrites(shape Shape) float64 {
+	rest := adoptionWritesOfS - 2*scaled(1).Workloads()
+	return float64(2*shape.Workloads() + rest*(shape.Namespaces+1)/(namespacesOfS+1))
+}

@@ -21,6 +21,8 @@ func (b *bench) defaults(ctx context.Context) error {
 	if err := b.useDefaults(ctx); err != nil {
 		return err
 	}
+	// Earlier phases change the first workloads in quick succession, which can double their minimum interval.
+	burst := b.apps(b.shape.Burst, b.shape.Burst)
 	for _, e := range []struct {
 		name, title string
 		keys        []client.ObjectKey
@@ -28,7 +30,9 @@ func (b *bench) defaults(ctx context.Context) error {
 	}{
 		{"change", "1 change, 1 consumer (%d times)", b.staggered(), b.restartStaggered},
 		{"fan-out", "1 change, %d consumers", b.sharers(), b.restartSharers},
-		{"burst", "%d sources changed at once", b.apps(0, b.shape.Burst), b.restartBurst},
+		{"burst", "%d sources changed at once", burst, func(ctx context.Context) ([]time.Duration, error) {
+			return b.restartApps(ctx, burst...)
+		}},
 	} {
 		if err := b.awaitInterval(ctx, e.keys); err != nil {
 			return err
@@ -79,9 +83,10 @@ func (b *bench) awaitInterval(ctx context.Context, keys []client.ObjectKey) erro
 	return sleep(ctx, left)
 }
 
-// staggered returns the workloads for single changes. Each restarts once, and none belongs to the burst.
+// staggered returns the workloads for single changes. Each restarts once, and none belongs to a burst.
 func (b *bench) staggered() []client.ObjectKey {
-	return b.apps(b.shape.Burst, min(b.options.repeat, b.shape.Namespaces*workloadsPerNamespace-b.shape.Burst))
+	from := 2 * b.shape.Burst
+	return b.apps(from, min(b.options.repeat, b.shape.Namespaces*workloadsPerNamespace-from))
 }
 
 // restartStaggered changes one Secret after the other without waiting for the rollouts in between.

@@ -28,10 +28,9 @@ func (b *bench) adoption(ctx context.Context) error {
 		return err
 	}
 	b.report.Traffic["adoption"] = traffic
-	writes := float64(adoptionWritesOfS*b.shape.Workloads()) / float64(scaled(1).Workloads())
 	b.report.add("adoption", "until every workload is settled", took.Seconds(), "s").within(20, PaceTypical)
 	b.report.add("adoption", "reads", float64(traffic.Reads()), "").atMost(float64(b.shape.Sources() + constantReads))
-	b.report.add("adoption", "writes", float64(traffic.Writes()), "").atMost(writes)
+	b.report.add("adoption", "writes", float64(traffic.Writes()), "").atMost(adoptionWrites(b.shape))
 	return b.reportUsage("adoption")
 }
 
