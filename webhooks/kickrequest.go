@@ -84,7 +84,7 @@ func (v *kickRequestValidator) validateTarget(ctx context.Context, judged *v1alp
 	target := judged.Spec.TargetRef
 	key := workload.Key{Namespace: judged.Namespace, Kind: target.Kind, Name: target.Name}
 	if !workload.Known(target.Kind) {
-		return unknownKind(target), nil
+		return field.ErrorList{field.NotSupported(targetPath.Child("kind"), target.Kind, workload.Kinds())}, nil
 	}
 	found, err := v.workloads.Read(ctx, key)
 	if err != nil {

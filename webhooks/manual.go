@@ -79,8 +79,3 @@ func validateTargetUID(target v1alpha1.TargetRef, uid types.UID) field.ErrorList
 		return nil
 	}
 }
-
-func unknownKind(target v1alpha1.TargetRef) field.ErrorList {
-	return field.ErrorList{field.NotSupported(targetPath.Child("kind"), target.Kind,
-		[]v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet})}
-}

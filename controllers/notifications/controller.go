@@ -25,18 +25,18 @@ import (
 // +kubebuilder:rbac:groups=kick.dev,resources=kicknotifications/status,verbs=patch
 // +kubebuilder:rbac:groups=kick.dev,resources=kickrequests,verbs=patch
 
-// Options is what whoever runs KICK permits to notifications.
+// Options are the administrator's settings for notifications.
 type Options struct {
-	// Hosts are those that messages may go to; without any, none is sent.
+	// Hosts are the permitted destinations. Without any, KICK sends no message.
 	Hosts notify.Hosts
 	// Secrets may be used without the label that marks them.
 	Secrets map[types.NamespacedName]bool
-	// UserAgent is how messages introduce their sender.
+	// UserAgent is the default value of the header User-Agent.
 	UserAgent string
 }
 
-// lastMoment is for how long an attempt goes on that is under way when the manager ends. Its successor would make it again.
-const lastMoment = 2 * time.Second
+// shutdownGrace is how long a running attempt may continue at shutdown. The next leader would repeat an aborted attempt.
+const shutdownGrace = 2 * time.Second
 
 // Config is what the controller works with.
 type Config struct {
@@ -52,13 +52,13 @@ type Config struct {
 type Controller struct {
 	Config
 	sender    *outbound.Sender
-	tellings  *tellings
+	states    *states
 	receivers *receivers
 }
 
 // New returns a controller that remembers nothing yet.
 func New(config Config) *Controller {
-	return &Controller{Config: config, sender: outbound.New(config.Permitted.UserAgent), tellings: newTellings(), receivers: newReceivers()}
+	return &Controller{Config: config, sender: outbound.New(config.Permitted.UserAgent), states: newStates(), receivers: newReceivers()}
 }
 
 // Reconcile implements reconcile.TypedReconciler.
@@ -66,30 +66,30 @@ func (r *Controller) Reconcile(ctx context.Context, name types.NamespacedName) (
 	if ctx.Err() != nil {
 		return ctrl.Result{}, nil
 	}
-	ctx, end := outliving(ctx, lastMoment)
+	ctx, end := outliving(ctx, shutdownGrace)
 	defer end()
 	present := &v1alpha1.KickNotification{}
 	if err := r.Client.Get(ctx, name, present); err != nil {
-		r.Metrics.NotificationsPending(r.tellings.forget(name))
+		r.Metrics.NotificationsPending(r.states.forget(name))
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
-	t := &telling{Controller: r, notification: present, state: r.tellings.of(name)}
-	if err := t.gather(ctx); err != nil {
+	d := &delivery{Controller: r, notification: present, state: r.states.of(name)}
+	if err := d.gather(ctx); err != nil {
 		return ctrl.Result{}, err
 	}
-	endpoint, err := t.endpoint(ctx)
+	endpoint, err := d.endpoint(ctx)
 	if err != nil {
-		return ctrl.Result{}, errors.Join(err, t.keep(ctx)) // What the status says of the receiver still holds.
+		return ctrl.Result{}, errors.Join(err, d.keep(ctx)) // The stored status still holds.
 	}
-	verdict, err := t.tell(ctx, endpoint)
-	r.Metrics.NotificationsPending(r.tellings.pending(t.state, t.left()))
+	verdict, err := d.deliver(ctx, endpoint)
+	r.Metrics.NotificationsPending(r.states.pending(d.state, len(d.unsent)))
 	if err := errors.Join(err, r.save(ctx, present, verdict)); err != nil {
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{RequeueAfter: t.recheck()}, nil
+	return ctrl.Result{RequeueAfter: d.recheck()}, nil
 }
 
-// outliving returns a context that ends a moment after another one.
+// outliving returns a context that ends a moment after ctx.
 func outliving(ctx context.Context, moment time.Duration) (context.Context, context.CancelFunc) {
 	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(moment, cancel) })
@@ -99,19 +99,19 @@ func outliving(ctx context.Context, moment time.Duration) (context.Context, cont
 	}
 }
 
-// verdict is what the conditions of a notification say.
+// verdict is the content of a notification's conditions.
 type verdict struct {
 	reason, message string
-	// stalled is true where a person has to act, failing where the receiver takes no message at present.
+	// stalled is true if a person has to act. failing is true while the receiver takes no messages.
 	stalled, failing bool
 	// pause is what the receiver has asked for.
 	pause *v1alpha1.NotificationPause
 }
 
-// inForce is the verdict on a notification with which all is well.
+// inForce is the verdict for a working notification.
 var inForce = verdict{reason: v1alpha1.ReasonSucceeded, message: "messages are sent"}
 
-// save stores the conditions, if they have changed, and then says so.
+// save stores a changed status, and then emits an event if the reason changed.
 func (r *Controller) save(ctx context.Context, present *v1alpha1.KickNotification, v verdict) error {
 	changed := present.DeepCopy()
 	changed.Status.ObservedGeneration, changed.Status.Pause = present.Generation, v.pause
@@ -138,7 +138,7 @@ func (r *Controller) save(ctx context.Context, present *v1alpha1.KickNotificatio
 	}
 	before := meta.FindStatusCondition(present.Status.Conditions, v1alpha1.ConditionReady)
 	if before == nil || before.Reason != v.reason {
-		ctrl.LoggerFrom(ctx).Info("notification moved", "reason", v.reason, "message", v.message)
+		ctrl.LoggerFrom(ctx).Info("notification status changed", "reason", v.reason, "message", v.message)
 		r.Events.NotificationMoved(changed, v.reason, v.message, v.stalled)
 	}
 	return nil

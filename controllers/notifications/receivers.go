@@ -11,19 +11,19 @@ import (
 	"github.com/kick-dev/kick/internal/core/notify"
 )
 
-// receiver is shared by all notifications that send to the same URL with the same headers: what it asks for concerns them all.
+// receiver is shared by all notifications with the same URL and headers, because its rate limit applies to them all.
 type receiver struct {
 	mu    sync.Mutex
 	known notify.Receiver
 }
 
-func (r *receiver) shown() notify.Receiver {
+func (r *receiver) current() notify.Receiver {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.known
 }
 
-// take reports whether a message may go out now, and then has the next one wait for its turn.
+// take reserves the receiver for one message. It returns false if the message has to wait.
 func (r *receiver) take(now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -40,7 +40,7 @@ func (r *receiver) answered(outcome notify.Outcome, now time.Time) {
 	r.known = r.known.After(outcome, now)
 }
 
-// resume takes over a pause that a former manager has put on record.
+// resume restores a pause that an earlier leader stored.
 func (r *receiver) resume(pause *v1alpha1.NotificationPause) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -49,14 +49,14 @@ func (r *receiver) resume(pause *v1alpha1.NotificationPause) {
 	}
 }
 
-// tryAgain is for when somebody has changed how it is sent to.
+// tryAgain drops the back-off after a change of the configuration.
 func (r *receiver) tryAgain(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.known = r.known.Afresh(now)
 }
 
-// maxReceivers bounds how many receivers are remembered: those that were used last.
+// maxReceivers bounds the cache of recently used receivers.
 const maxReceivers = 1000
 
 // receivers finds a receiver by the digest of its endpoint.

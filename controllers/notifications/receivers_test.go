@@ -30,7 +30,7 @@ func edit[object client.Object](s *story, o object, name string, change func(obj
 	}
 }
 
-// pause is the one that the notification has on record.
+// pause returns the stored pause of the notification.
 func (s *story) pause() *v1alpha1.NotificationPause {
 	s.t.Helper()
 	present := &v1alpha1.KickNotification{}
@@ -40,7 +40,7 @@ func (s *story) pause() *v1alpha1.NotificationPause {
 	return present.Status.Pause
 }
 
-func TestABurstIsToldOneMessageASecond(t *testing.T) {
+func TestABurstIsSentAtOneMessageASecond(t *testing.T) {
 	var requests []*v1alpha1.KickRequest
 	var want []string
 	for i := range 80 {
@@ -54,7 +54,7 @@ func TestABurstIsToldOneMessageASecond(t *testing.T) {
 	s.restart()
 	s.now = s.now.Add(time.Second)
 	s.finish()
-	s.told(want...)
+	s.expectSent(want...)
 	for i := 1; i < len(s.at); i++ {
 		if pause := s.at[i].Sub(s.at[i-1]); pause < time.Second {
 			t.Fatalf("message %d came %s after the one before", i, pause)
@@ -102,9 +102,9 @@ func TestAPauseThatTheReceiverAsksForHolds(t *testing.T) {
 			s.now = asked.Add(29 * time.Second)
 			meanwhile(s)
 			s.mustPass()
-			s.told("a")
+			s.expectSent("a")
 			s.finish()
-			s.told("a", "a", "b")
+			s.expectSent("a", "a", "b")
 			if s.at[1].Before(asked.Add(30*time.Second)) || s.at[1].After(asked.Add(32*time.Second)) {
 				t.Errorf("sent again after %s", s.at[1].Sub(asked))
 			}
@@ -125,7 +125,7 @@ func TestAReceiverThatAsksForAWeekIsNamed(t *testing.T) {
 	}
 	s.answer(http.StatusOK)
 	s.finish()
-	s.told("a", "a")
+	s.expectSent("a", "a")
 	if waited := s.at[1].Sub(began); waited != time.Hour {
 		t.Errorf("it waited %s", waited)
 	}
@@ -174,13 +174,13 @@ func TestNothingIsSentToAReceiverThatIsGone(t *testing.T) {
 				s.finish()
 				edit(s, &corev1.Secret{}, "hook", func(secret *corev1.Secret) { secret.Annotations = map[string]string{"seen": "1"} })
 				s.finish()
-				s.told("a")
+				s.expectSent("a")
 				if still := s.ready(); still != said {
 					t.Errorf("%+v, before: %+v", still, said)
 				}
 				mend(s)
 				s.finish()
-				s.told("a", "a", "b")
+				s.expectSent("a", "a", "b")
 				if ready := s.ready(); ready.Status != metav1.ConditionTrue || s.pause() != nil {
 					t.Errorf("%+v, %+v", ready, s.pause())
 				}
@@ -208,10 +208,10 @@ func TestAPauseOnRecordOutlivesAFailedRead(t *testing.T) {
 	}
 	s.reconciler.Client = reader
 	s.finish()
-	s.told("a")
+	s.expectSent("a")
 }
 
-// A firewall may mind a word in a message, and a chat the person whom it is about.
+// A firewall may refuse a word in a message, and a chat service a user that it mentions.
 func TestAMessageThatIsRefusedDoesNotHoldUpTheOthers(t *testing.T) {
 	s := newStory(t, ended("a", time.Minute), ended("b", 2*time.Minute), ended("c", 3*time.Minute))
 	s.refused = "a"
@@ -219,7 +219,7 @@ func TestAMessageThatIsRefusedDoesNotHoldUpTheOthers(t *testing.T) {
 	for len(s.attempts()) < 5 {
 		s.mustPass()
 	}
-	s.told("a", "b", "c", "a", "a")
+	s.expectSent("a", "b", "c", "a", "a")
 	if waited := s.at[2].Sub(began); waited > 3*time.Second {
 		t.Errorf("the others waited %s", waited)
 	}
@@ -228,7 +228,7 @@ func TestAMessageThatIsRefusedDoesNotHoldUpTheOthers(t *testing.T) {
 	}
 	s.refused = ""
 	s.finish()
-	s.told("a", "b", "c", "a", "a", "a")
+	s.expectSent("a", "b", "c", "a", "a", "a")
 	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
 		t.Errorf("%+v", ready)
 	}
@@ -255,17 +255,17 @@ func TestAReceiverThatRefusesEverythingIsAskedLessAndLess(t *testing.T) {
 	}
 }
 
-func TestWhatTheReceiverFindsFaultWithIsGivenUp(t *testing.T) {
+func TestAMessageThatStaysFaultyIsGivenUp(t *testing.T) {
 	s := newStory(t, ended("a", time.Minute))
 	s.answer(http.StatusUnprocessableEntity)
 	s.finish()
-	s.told("a", "a", "a", "a", "a")
+	s.expectSent("a", "a", "a", "a", "a")
 	if ready := s.ready(); !strings.HasSuffix(ready.Message, "the message was given up") {
 		t.Errorf("%+v", ready)
 	}
 }
 
-// The answer is on its way when the manager is told to end. Its successor is not to send the message again.
+// The manager shuts down while the response is in flight. The next leader must not repeat the message.
 func TestAMessageThatIsUnderWayAtTheEndOfAManagerIsNotRepeated(t *testing.T) {
 	s := newStory(t, ended("a", time.Minute))
 	ctx, end := context.WithCancel(t.Context())
@@ -276,5 +276,5 @@ func TestAMessageThatIsUnderWayAtTheEndOfAManagerIsNotRepeated(t *testing.T) {
 	s.arrived = nil
 	s.restart()
 	s.finish()
-	s.told("a")
+	s.expectSent("a")
 }

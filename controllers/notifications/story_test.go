@@ -142,7 +142,7 @@ func (s *story) attempts() []string {
 	return slices.Clone(s.ids)
 }
 
-// pass lets the time go by until the next look, and looks.
+// pass advances the clock to the next reconciliation and runs it.
 func (s *story) pass() error {
 	s.t.Helper()
 	result, err := s.reconciler.Reconcile(s.t.Context(), notificationName)
@@ -157,7 +157,7 @@ func (s *story) mustPass() {
 	}
 }
 
-// finish looks until there is nothing left to tell.
+// finish reconciles until no message is left.
 func (s *story) finish() {
 	s.t.Helper()
 	for range 1000 {
@@ -193,8 +193,8 @@ func ended(name string, after time.Duration) *v1alpha1.KickRequest {
 	}
 }
 
-// told expects the attempts, by the names of the requests.
-func (s *story) told(want ...string) {
+// expectSent expects the attempts, by the names of the requests.
+func (s *story) expectSent(want ...string) {
 	s.t.Helper()
 	var got []string
 	for _, id := range s.attempts() {

@@ -18,7 +18,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/notify"
 )
 
-// notificationWorkers is to how many receivers messages are sent at the same time: the slowness of one is not that of all.
+// notificationWorkers bounds the concurrent deliveries. With several workers, one slow receiver does not delay the others.
 const notificationWorkers = 8
 
 type rule = queue.Rule[types.NamespacedName]
@@ -51,14 +51,14 @@ func (r *Controller) usersOfSecret(ctx context.Context, secret client.Object) ([
 	return names, nil
 }
 
-// notificationsOfRequest tells the notifications of a namespace about a request that appears, moves on, or goes. An end is
-// remembered, since the request may be open again by the time that there is a worker for it.
+// notificationsOfRequest queues the notifications of a namespace when a request is created, advances or is deleted. It
+// remembers an end, because the request may reopen before a worker is free.
 func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.Object, types.NamespacedName] {
 	add := func(ctx context.Context, request *v1alpha1.KickRequest, ended *notify.Event, q queue.Queue[types.NamespacedName]) {
 		for _, n := range r.notificationsIn(ctx, request.Namespace) {
 			name := client.ObjectKeyFromObject(&n)
 			if ended != nil {
-				r.tellings.of(name).see(request.UID, *ended)
+				r.states.of(name).rememberEnd(request.UID, *ended)
 			}
 			q.Add(name)
 		}
@@ -83,13 +83,13 @@ func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.O
 		},
 		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[client.Object], q queue.Queue[types.NamespacedName]) {
 			if request, ok := e.Object.(*v1alpha1.KickRequest); ok {
-				add(ctx, request, nil, q) // What could not be told goes with it.
+				add(ctx, request, nil, q) // Its unsent events are deleted with it.
 			}
 		},
 	}
 }
 
-// movedOn tells whether there may be something else to tell about a request.
+// movedOn reports whether an update of a request may cause a new event.
 func movedOn(before, after *v1alpha1.KickRequest) bool {
 	return before.Status.Phase != after.Status.Phase || !before.Status.OpenSince().Equal(after.Status.OpenSince()) ||
 		!before.Status.CompletedAt.Equal(after.Status.CompletedAt)

@@ -48,7 +48,7 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	parsed, faults := policy.Parse(present)
 	status := *present.Status.DeepCopy()
 	r.conditions(ctx, &status, present, parsed, faults)
-	again := r.foretell(&status, parsed)
+	again := r.setOpenings(&status, parsed)
 	result, err := r.count(ctx, &status, present, parsed)
 	if again > 0 && (result.RequeueAfter == 0 || again < result.RequeueAfter) {
 		result.RequeueAfter = again
@@ -66,7 +66,7 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	return result, nil
 }
 
-// announce reports a policy that is in force again, or not any more. That a new one is in force goes without saying.
+// announce emits an event when the reason of a policy changes. A new policy gets an event only if it is stalled.
 func (r *Controller) announce(old, stored *v1alpha1.KickPolicy) {
 	before := meta.FindStatusCondition(old.Status.Conditions, v1alpha1.ConditionReady)
 	after := meta.FindStatusCondition(stored.Status.Conditions, v1alpha1.ConditionReady)
@@ -76,7 +76,7 @@ func (r *Controller) announce(old, stored *v1alpha1.KickPolicy) {
 	}
 }
 
-// conditions derives the trio from the faults and the spec.
+// conditions derives Ready, Reconciling and Stalled from the faults and the spec.
 func (r *Controller) conditions(
 	ctx context.Context, status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, parsed policy.Policy, faults field.ErrorList,
 ) {
@@ -124,9 +124,9 @@ func (r *Controller) set(status *v1alpha1.KickPolicyStatus, present *v1alpha1.Ki
 // maxOpenings is how many openings the status lists.
 const maxOpenings = 3
 
-// foretell lists the next openings of the schedule, and returns after what time to do so again: when the first of them has begun, and
-// daily, since the clock may be set, and openings come within sight.
-func (r *Controller) foretell(status *v1alpha1.KickPolicyStatus, parsed policy.Policy) time.Duration {
+// setOpenings writes the next openings to the status, and returns the time until the list needs a refresh. That is the start of
+// the first opening, or a day at most: the clock may jump, and later openings come within the horizon.
+func (r *Controller) setOpenings(status *v1alpha1.KickPolicyStatus, parsed policy.Policy) time.Duration {
 	status.NextOpenings = nil
 	if len(parsed.Schedule.Windows()) == 0 {
 		return 0

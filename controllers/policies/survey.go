@@ -17,10 +17,10 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// survey is what a policy covers.
+// survey counts the workloads and sources that a policy covers.
 type survey struct {
 	workloads, sources int32
-	// shared are the other policies that select some of its workloads, with the number of those.
+	// shared counts, for each other policy, the workloads that both select.
 	shared map[string]int
 }
 
@@ -72,7 +72,7 @@ func (r *Controller) admit(
 // maxShared is how many other policies a message names.
 const maxShared = 8
 
-// setExclusive says which other policies select workloads of this one. It is an observation and no fault.
+// setExclusive names the other policies that share workloads with this policy. An overlap is not a fault.
 func (r *Controller) setExclusive(status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, shared map[string]int) {
 	condition := metav1.Condition{
 		Type: v1alpha1.ConditionScopeExclusive, Status: metav1.ConditionTrue,

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
@@ -102,7 +103,7 @@ func (s *session) managedWorkloads(ctx context.Context, everywhere bool) ([]migr
 // annotatedSources lists the metadata of Secrets and ConfigMaps, without their content.
 func (s *session) annotatedSources(ctx context.Context, everywhere bool) ([]migrate.Source, error) {
 	var sources []migrate.Source
-	for _, kind := range []v1alpha1.SourceKind{v1alpha1.Secret, v1alpha1.ConfigMap} {
+	for _, kind := range source.Kinds() {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(schema.GroupVersionKind{Version: "v1", Kind: string(kind) + "List"})
 		if err := s.listIfAllowed(ctx, fmt.Sprintf("annotations of %ss", kind), list, s.in(everywhere)); err != nil {

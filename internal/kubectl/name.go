@@ -8,13 +8,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// kindNames are the names by which kubectl knows the kinds of workloads.
-var kindNames = map[string]v1alpha1.WorkloadKind{
-	"deployment": v1alpha1.Deployment, "deployments": v1alpha1.Deployment, "deploy": v1alpha1.Deployment,
-	"statefulset": v1alpha1.StatefulSet, "statefulsets": v1alpha1.StatefulSet, "sts": v1alpha1.StatefulSet,
-	"daemonset": v1alpha1.DaemonSet, "daemonsets": v1alpha1.DaemonSet, "ds": v1alpha1.DaemonSet,
-}
-
 // parseWorkload reads KIND/NAME or KIND NAME.
 func parseWorkload(namespace string, arguments []string) (workload.Key, error) {
 	text := strings.Join(arguments, "/")
@@ -22,8 +15,8 @@ func parseWorkload(namespace string, arguments []string) (workload.Key, error) {
 	if !found || name == "" || strings.Contains(name, "/") {
 		return workload.Key{}, fmt.Errorf("%q names no workload: write KIND/NAME, such as deployment/web", strings.Join(arguments, " "))
 	}
-	plain, _, _ := strings.Cut(strings.ToLower(kind), ".")
-	known, ok := kindNames[plain]
+	plain, _, _ := strings.Cut(kind, ".")
+	known, ok := workload.KindNamed(plain)
 	if !ok {
 		return workload.Key{}, fmt.Errorf("%q is not a kind that KICK restarts: write deployment, statefulset or daemonset", kind)
 	}

@@ -13,11 +13,11 @@ type AdmissionVerdict string
 const (
 	// AdmissionAllowed: the write may pass.
 	AdmissionAllowed AdmissionVerdict = "allowed"
-	// AdmissionWarned: it may pass, and the writer is told something.
+	// AdmissionWarned: the write passes with a warning.
 	AdmissionWarned AdmissionVerdict = "warned"
-	// AdmissionDenied: it is refused, for what it says.
+	// AdmissionDenied: the webhook refuses the write.
 	AdmissionDenied AdmissionVerdict = "denied"
-	// AdmissionFailed: it is refused because it could not be judged.
+	// AdmissionFailed: the webhook could not judge the write.
 	AdmissionFailed AdmissionVerdict = "failed"
 )
 
@@ -40,12 +40,7 @@ func NewAdmission(registry prometheus.Registerer) (*Admission, error) {
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2, 5},
 		}, []string{"webhook"}),
 	}
-	for _, collector := range []prometheus.Collector{a.answers, a.seconds} {
-		if err := registry.Register(collector); err != nil {
-			return nil, err
-		}
-	}
-	return a, nil
+	return a, register(registry, a.answers, a.seconds)
 }
 
 // Answered counts one answer of a webhook and the time it took.

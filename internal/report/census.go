@@ -23,7 +23,7 @@ type Census struct {
 	LedgerRecords int
 }
 
-// phases are all that are reported, so that a series does not vanish when its last request moves on.
+// phases lists every phase, so that a series stays at zero when its last request moves on.
 var phases = []v1alpha1.Phase{
 	v1alpha1.PhasePending, v1alpha1.PhaseWaitingForGate, v1alpha1.PhaseWaitingForOwner,
 	v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.PhaseWaitingForRollout, v1alpha1.PhaseExecuting,

@@ -1,5 +1,5 @@
-// Package report tells the outside what has happened: one constructor per event, one verb per metric. Nothing is
-// reported before it is stored, and nothing derived from the content of a source is ever reported.
+// Package report emits KICK's events, metrics and traces. Callers report a fact only after it is stored. Nothing derived
+// from the content of a source is ever reported.
 package report
 
 import (
@@ -15,14 +15,14 @@ import (
 
 // Reasons of events.
 const (
-	eventKicked         = "Kicked"
-	eventKickSucceeded  = "KickSucceeded"
-	eventKickNotNeeded  = "KickNotRequired"
-	eventKickWaiting    = "KickWaiting"
-	eventKickFailed     = "KickFailed"
-	eventKickBlocked    = "KickBlocked"
-	eventStampRemoved   = "StampRemoved"
-	eventSourceFlapping = "SourceFlapping"
+	EventKicked         = "Kicked"
+	EventKickSucceeded  = "KickSucceeded"
+	EventKickNotNeeded  = "KickNotRequired"
+	EventKickWaiting    = "KickWaiting"
+	EventKickFailed     = "KickFailed"
+	EventKickBlocked    = "KickBlocked"
+	EventStampRemoved   = "StampRemoved"
+	EventSourceFlapping = "SourceFlapping"
 	eventNotification   = "NotificationMoved"
 	eventPolicy         = "PolicyMoved"
 	actionNotify        = "Notify"
@@ -31,14 +31,12 @@ const (
 	maxSourcesInMessage = 4
 )
 
-// Events emits the events of KickRequests. Those a user of the workload looks for regard the workload; the others
-// regard the request.
+// Events emits Kubernetes events. Restarts and their results appear on the workload, and waits on the request.
 type Events struct {
 	Recorder events.EventRecorder
 }
 
-// maxNote is the length of a note in bytes beyond which the API server refuses the event. Messages of conditions may be as long, and have
-// the reason put in front; that of a stamp that was refused quotes the refusal.
+// maxNote is the API server's limit for a note, in bytes. The message of a condition can reach it, for example by quoting a refusal.
 const maxNote = 1024
 
 // note joins the parts of a note by colons, and cuts it if it is too long.
@@ -53,7 +51,7 @@ func note(parts ...string) string {
 
 // Kicked says that the stamp was written.
 func (e *Events) Kicked(workload runtime.Object, request *v1alpha1.KickRequest) {
-	e.Recorder.Eventf(workload, request, corev1.EventTypeNormal, eventKicked, actionRestart,
+	e.Recorder.Eventf(workload, request, corev1.EventTypeNormal, EventKicked, actionRestart,
 		"%s", note("restarting because of "+sourceList(request.Status.Causes, request.Status.CausesOmitted)))
 }
 
@@ -70,25 +68,25 @@ func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickReq
 	severity := severityOf(stalled)
 	switch phase := request.Status.Phase; {
 	case phase == v1alpha1.PhaseSucceeded:
-		e.Recorder.Eventf(workload, request, severity, eventKickSucceeded, actionRestart, "%s", note(message))
+		e.Recorder.Eventf(workload, request, severity, EventKickSucceeded, actionRestart, "%s", note(message))
 	case reason == v1alpha1.ReasonStampRemoved:
-		e.Recorder.Eventf(workload, request, severity, eventStampRemoved, actionRestart, "%s", note(message))
+		e.Recorder.Eventf(workload, request, severity, EventStampRemoved, actionRestart, "%s", note(message))
 	case phase == v1alpha1.PhaseFailed:
-		e.Recorder.Eventf(workload, request, severity, eventKickFailed, actionRestart, "%s", note(reason, message))
+		e.Recorder.Eventf(workload, request, severity, EventKickFailed, actionRestart, "%s", note(reason, message))
 	case phase == v1alpha1.PhaseNoLongerRequired:
-		e.Recorder.Eventf(request, workload, severity, eventKickNotNeeded, actionEvaluate, "%s", note(reason, message))
+		e.Recorder.Eventf(request, workload, severity, EventKickNotNeeded, actionEvaluate, "%s", note(reason, message))
 	case reason == v1alpha1.ReasonMinInterval && flapping(request):
-		e.Recorder.Eventf(request, workload, severity, eventSourceFlapping, actionEvaluate, "%s", note(message))
+		e.Recorder.Eventf(request, workload, severity, EventSourceFlapping, actionEvaluate, "%s", note(message))
 	case stalled:
-		e.Recorder.Eventf(request, workload, severity, eventKickBlocked, actionEvaluate, "%s", note(reason, message))
+		e.Recorder.Eventf(request, workload, severity, EventKickBlocked, actionEvaluate, "%s", note(reason, message))
 	default:
-		e.Recorder.Eventf(request, workload, severity, eventKickWaiting, actionEvaluate, "%s", note(reason, message))
+		e.Recorder.Eventf(request, workload, severity, EventKickWaiting, actionEvaluate, "%s", note(reason, message))
 	}
 }
 
 // DryRun says what would have been restarted, and because of which changes.
 func (e *Events) DryRun(workload runtime.Object, request *v1alpha1.KickRequest) {
-	e.Recorder.Eventf(request, workload, corev1.EventTypeNormal, eventKickWaiting, actionEvaluate,
+	e.Recorder.Eventf(request, workload, corev1.EventTypeNormal, EventKickWaiting, actionEvaluate,
 		"%s", note(v1alpha1.ReasonDryRun, "would restart because of "+sourceList(request.Status.Causes, request.Status.CausesOmitted)))
 }
 
@@ -102,7 +100,7 @@ func (e *Events) PolicyMoved(policy runtime.Object, reason, message string, stal
 	e.Recorder.Eventf(policy, nil, severityOf(stalled), eventPolicy, actionEvaluate, "%s", note(reason, message))
 }
 
-// flapping tells whether the sources of a request changed again and again before its minimum interval had passed.
+// flapping reports whether the sources of a request changed again and again before its minimum interval had passed.
 func flapping(request *v1alpha1.KickRequest) bool {
 	return request.Status.CurrentRollout != nil && request.Status.CurrentRollout.Streak > 0
 }
@@ -110,16 +108,12 @@ func flapping(request *v1alpha1.KickRequest) bool {
 // sourceList names sources by kind and name.
 func sourceList(causes []v1alpha1.SourceChange, omitted int32) string {
 	var names []string
-	for i, cause := range causes {
-		if i == maxSourcesInMessage {
-			omitted += int32(len(causes) - i) //nolint:gosec // causes are capped by the API
-			break
-		}
+	for _, cause := range causes[:min(len(causes), maxSourcesInMessage)] {
 		names = append(names, fmt.Sprintf("%s %s", cause.Kind, cause.Name))
 	}
 	list := strings.Join(names, ", ")
-	if omitted > 0 {
-		list += fmt.Sprintf(" and %d more", omitted)
+	if more := len(causes) - len(names) + int(omitted); more > 0 {
+		list += fmt.Sprintf(" and %d more", more)
 	}
 	return list
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"errors"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -77,15 +78,15 @@ func NewMetrics(registry prometheus.Registerer) (*Metrics, error) {
 			Buckets: []float64{1, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600, 6 * 3600},
 		}),
 	}
-	for _, collector := range []prometheus.Collector{
-		m.observations, m.sourceReads, m.ledgerWrites, m.ledgerErrors, m.restarts, m.changeToStamp, m.stampToComplete,
-		m.notifications, m.notificationsPending,
-	} {
-		if err := registry.Register(collector); err != nil {
-			return nil, err
-		}
+	return m, register(registry, m.observations, m.sourceReads, m.ledgerWrites, m.ledgerErrors, m.restarts,
+		m.changeToStamp, m.stampToComplete, m.notifications, m.notificationsPending)
+}
+
+func register(registry prometheus.Registerer, collectors ...prometheus.Collector) (err error) {
+	for _, collector := range collectors {
+		err = errors.Join(err, registry.Register(collector))
 	}
-	return m, nil
+	return err
 }
 
 // Observed counts a comparison with the ledger.
@@ -93,14 +94,14 @@ func (m *Metrics) Observed(result observation.Result) {
 	m.observations.WithLabelValues(string(result)).Inc()
 }
 
-// Stamped takes the time from a change to the stamp that answers it.
+// Stamped records the time from a change to its stamp.
 func (m *Metrics) Stamped(sinceChange time.Duration) { observe(m.changeToStamp, sinceChange) }
 
-// Completed takes the time of a rollout that KICK began.
+// Completed records the duration of a rollout that KICK began.
 func (m *Metrics) Completed(sinceStamp time.Duration) { observe(m.stampToComplete, sinceStamp) }
 
-// observe counts a time. What is dated ahead, such as a wish by a person whose clock is, took none: Prometheus takes a sum that falls for
-// one that began anew.
+// observe records a duration. A negative duration, as from a user's clock that is ahead, counts as zero: Prometheus would
+// take a falling sum for a reset.
 func observe(times prometheus.Histogram, took time.Duration) { times.Observe(max(took, 0).Seconds()) }
 
 // SourceRead counts a read of content.

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// RegisterBuild has the metrics say which version of KICK runs.
+// RegisterBuild exports the version of KICK.
 func RegisterBuild(registry prometheus.Registerer, version string) error {
 	info := prometheus.NewGauge(prometheus.GaugeOpts{
 		Name:        "kick_build_info",
@@ -18,7 +18,7 @@ func RegisterBuild(registry prometheus.Registerer, version string) error {
 	return registry.Register(info)
 }
 
-// RegisterLeader has the metrics say whether this replica leads, which it does once elected is closed.
+// RegisterLeader exports whether this replica leads, which it does once elected is closed.
 func RegisterLeader(registry prometheus.Registerer, elected <-chan struct{}) error {
 	return registry.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "kick_leader",
@@ -39,8 +39,7 @@ type certificateCollector struct {
 	description *prometheus.Desc
 }
 
-// RegisterCertificate has the metrics say until when the webhooks' certificate is valid. While it cannot be read there is no
-// such metric.
+// RegisterCertificate exports the expiry of the webhooks' certificate. The metric is absent while the certificate cannot be read.
 func RegisterCertificate(registry prometheus.Registerer, expiry func() (time.Time, error)) error {
 	return registry.Register(&certificateCollector{expiry: expiry, description: prometheus.NewDesc(
 		"kick_webhook_certificate_expiry_timestamp_seconds",

@@ -14,9 +14,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// Names of spans and of their events. The spans of what a request waits for are named by the reason.
+// Names of spans and of their events. The span of a wait is named after its reason.
 const (
 	spanRestart        = "kick restart"
 	spanHeldBack       = "held back"
@@ -42,13 +43,13 @@ const (
 	attributeSourceKeys     = attribute.Key("kick.source.keys")
 )
 
-// maxStates bounds how many states are remembered of one request. Of more, the latest are told.
+// maxStates bounds the history of one request. The latest states are kept.
 const maxStates = 64
 
 // Traces exports one trace each time a request ends, dated by its status. A nil Traces exports nothing.
 type Traces struct{ tracer trace.Tracer }
 
-// NewTraces tells traces to a provider, which must not block.
+// NewTraces exports traces through a provider, which must not block.
 func NewTraces(provider trace.TracerProvider) *Traces {
 	return &Traces{tracer: provider.Tracer("github.com/kick-dev/kick")}
 }
@@ -59,14 +60,14 @@ type History struct {
 	omitted int
 }
 
-// state is one that a request was in, until the next, or until it ended.
+// state is a period in which a request had one phase and reason.
 type state struct {
 	phase        v1alpha1.Phase
 	reason       string
 	since, until time.Time
 }
 
-// Moved takes note of a stored status, and tells the trace if the request has ended with it.
+// Moved adds a stored status to the history, and exports the trace if the request has ended.
 func (t *Traces) Moved(history *History, old, stored *v1alpha1.KickRequest, now time.Time) {
 	if t == nil {
 		return
@@ -74,7 +75,7 @@ func (t *Traces) Moved(history *History, old, stored *v1alpha1.KickRequest, now 
 	phase := stored.Status.Phase
 	ready := meta.FindStatusCondition(stored.Status.Conditions, v1alpha1.ConditionReady)
 	if !phase.Terminal() {
-		history.note(state{phase: phase, reason: ready.Reason, since: now.Truncate(time.Microsecond)}) // As the status has it.
+		history.note(state{phase: phase, reason: ready.Reason, since: now.Truncate(time.Microsecond)}) // The precision of the status.
 		return
 	}
 	passed := history.until(stored.Status.CompletedAt.Time)
@@ -82,7 +83,7 @@ func (t *Traces) Moved(history *History, old, stored *v1alpha1.KickRequest, now 
 	if phase == v1alpha1.PhaseNoLongerRequired && !heldBack(old.Status.Phase, passed.states) {
 		return // Found fresh at first sight: nothing has happened.
 	}
-	t.tell(newAnswer(stored, ready, passed))
+	t.export(newEnding(stored, ready, passed))
 }
 
 // note appends a state, unless the request is in that state already.
@@ -105,8 +106,8 @@ func (h History) until(end time.Time) History {
 	return h
 }
 
-// heldBack tells whether a request waited for anything before it ended, beside the reading of its sources. The phase before the
-// end is known even where nothing is remembered.
+// heldBack reports whether a request waited for more than the reading of its sources. The previous phase counts too, because
+// the history may have been lost.
 func heldBack(before v1alpha1.Phase, states []state) bool {
 	waits := func(phase v1alpha1.Phase) bool {
 		return phase != "" && phase != v1alpha1.PhasePending && !phase.Terminal()
@@ -114,52 +115,37 @@ func heldBack(before v1alpha1.Phase, states []state) bool {
 	return waits(before) || slices.ContainsFunc(states, func(s state) bool { return waits(s.phase) })
 }
 
-// answer is a request that has ended, with the dates that are told.
-type answer struct {
+// ending is an ended request with the times of its trace.
+type ending struct {
 	request *v1alpha1.KickRequest
 	message string
-	// changed is when the first of the changes came, stamped when the restart was made, and ended when the answer was complete.
-	// Without a restart nothing comes after the stamp. No date is before the one that precedes it, though a restart that a
-	// person asks for may be dated ahead.
+	// changed is the time of the first change, stamped of the restart, and ended of the end. Without a restart, stamped
+	// equals ended. The three are kept in order, although a manual restart may be dated ahead.
 	changed, stamped, ended time.Time
-	// restart is the rollout that this end is about, nil if there was none.
+	// restart is the rollout that led to this end, nil if there was none.
 	restart    *v1alpha1.Rollout
 	states     []state
 	attributes []attribute.KeyValue
 }
 
-func newAnswer(request *v1alpha1.KickRequest, ready *metav1.Condition, passed History) answer {
+func newEnding(request *v1alpha1.KickRequest, ready *metav1.Condition, passed History) ending {
 	status := &request.Status
-	a := answer{request: request, message: ready.Message, ended: status.CompletedAt.Time, states: passed.states}
+	a := ending{request: request, message: ready.Message, ended: status.CompletedAt.Time, states: passed.states}
 	a.changed = a.ended
 	for _, cause := range status.Causes {
-		a.changed = earlier(a.changed, cause.ChangedAt.Time)
+		a.changed = instant.Earliest(a.changed, cause.ChangedAt.Time)
 	}
 	a.stamped = a.ended
-	if status.Phase != v1alpha1.PhaseNoLongerRequired { // Its rollout, if it has one, is that of an end before.
+	if status.Phase != v1alpha1.PhaseNoLongerRequired { // In that phase, any rollout belongs to an earlier restart.
 		a.restart = status.CurrentRollout
 	}
 	if a.restart != nil {
-		a.stamped = earlier(a.ended, a.restart.StartedAt.Time)
-		a.changed = earlier(a.changed, a.stamped)
+		a.stamped = instant.Earliest(a.ended, a.restart.StartedAt.Time)
+		a.changed = instant.Earliest(a.changed, a.stamped)
 	}
 	a.attributes = attributesOf(request, ready.Reason, a.restart)
 	if passed.omitted > 0 {
 		a.attributes = append(a.attributes, attributeWaitsOmitted.Int(passed.omitted))
-	}
-	return a
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
 	}
 	return a
 }
@@ -192,8 +178,8 @@ func attributesOf(request *v1alpha1.KickRequest, reason string, restart *v1alpha
 	return attributes
 }
 
-// tell makes the spans of an answer.
-func (t *Traces) tell(a answer) {
+// export exports the spans of an ended request.
+func (t *Traces) export(a ending) {
 	ctx, root := t.tracer.Start(context.Background(), spanRestart,
 		trace.WithTimestamp(a.changed), trace.WithAttributes(a.attributes...))
 	for _, cause := range a.request.Status.Causes {
@@ -205,7 +191,7 @@ func (t *Traces) tell(a answer) {
 	}
 	t.waits(t.span(ctx, spanHeldBack, a.changed, a.stamped), a.states, a.changed, a.stamped)
 	if a.restart != nil {
-		// That Pods are being replaced is what the span of the rollout says.
+		// The rollout's own span already covers the state RollingOut.
 		others := slices.DeleteFunc(slices.Clone(a.states), func(s state) bool { return s.reason == v1alpha1.ReasonRollingOut })
 		t.waits(t.span(ctx, spanRollout, a.stamped, a.ended), others, a.stamped, a.ended)
 	}
@@ -218,7 +204,7 @@ func (t *Traces) tell(a answer) {
 // waits makes a span of each state, as far as it lies between two instants.
 func (t *Traces) waits(ctx context.Context, states []state, from, to time.Time) {
 	for _, s := range states {
-		begin, end := later(from, s.since), earlier(to, s.until)
+		begin, end := instant.Latest(from, s.since), instant.Earliest(to, s.until)
 		if begin.Before(end) {
 			t.span(ctx, s.reason, begin, end, attributePhase.String(string(s.phase)), attributeReason.String(s.reason))
 		}

@@ -30,7 +30,7 @@ func micro(seconds float64) metav1.MicroTime {
 	return metav1.NewMicroTime(at(seconds).Truncate(time.Microsecond))
 }
 
-// story is a request whose status is stored from time to time, and the traces that are told of it.
+// story is a request whose status is stored from time to time, and its exported traces.
 type story struct {
 	t        *testing.T
 	exporter *tracetest.InMemoryExporter
@@ -139,7 +139,7 @@ const (
 	running = v1alpha1.PhaseExecuting
 )
 
-func TestATraceForEachAnswer(t *testing.T) {
+func TestEachEndOfARequestHasATrace(t *testing.T) {
 	for name, tc := range map[string]struct {
 		tell func(*story)
 		want []string
@@ -332,7 +332,7 @@ func TestEachKindOfWorkloadHasItsAttribute(t *testing.T) {
 	}
 }
 
-func TestOfManyWaitsTheLatestAreTold(t *testing.T) {
+func TestATraceKeepsTheLatestWaits(t *testing.T) {
 	s := newStory(t).caused(map[string]float64{"db": 0})
 	const states = maxStates + 10
 	for i := range states {
@@ -354,7 +354,7 @@ func TestOfManyWaitsTheLatestAreTold(t *testing.T) {
 	}
 }
 
-func TestNobodyIsToldWithoutTraces(t *testing.T) {
+func TestNilTracesExportNothing(t *testing.T) {
 	var off *Traces
 	request := newStory(t).request
 	off.Moved(&History{}, request, request, noon)

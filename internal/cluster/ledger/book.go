@@ -19,7 +19,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/observation"
 )
 
-// writeTimeout bounds one group of writes. A write that lands all the same is found by its version.
+// writeTimeout bounds one group of writes. If a write succeeds after the timeout, the next write detects it by a conflict.
 const writeTimeout = 30 * time.Second
 
 // book holds the records of one source namespace, spread over shards, and commits changes to them in groups.
@@ -29,17 +29,15 @@ type book struct {
 
 	mu     sync.Mutex
 	shards []*shard
-	// next gathers the changes for the write after the one under way, nil if there are none.
+	// next collects the changes for the next write, nil if there are none.
 	next    *batch
 	writing bool
 }
 
-// errMoved says that a change was decided on a record that is no longer the present one: another replica has written the
-// ledger since.
+// errMoved means that a change is based on an outdated record, because another replica has written the ledger since.
 var errMoved = errors.New("the record was replaced while the change was decided")
 
-// change replaces the record that it was decided on. A nil record is none: before, of a source that is new, and after,
-// of one that is removed.
+// change replaces the record before with the record after. For a new source before is nil, and for a removed source after is nil.
 type change struct {
 	before, after *observation.Record
 }
@@ -47,7 +45,7 @@ type change struct {
 // batch is a group of changes that becomes durable, or fails, together.
 type batch struct {
 	changes map[deps.Source]change
-	// moved are the changes that no longer fit.
+	// moved marks the changes that were based on an outdated record.
 	moved map[deps.Source]bool
 	done  chan struct{}
 	err   error
@@ -84,7 +82,7 @@ func (b *book) keys() []source.Key {
 	return keys
 }
 
-// note changes a record in memory. If another replica has replaced it since it was looked at, the source has to be looked at again.
+// note changes a record in memory. If another replica has replaced the record, note has the source observed again.
 func (b *book) note(name deps.Source, before, record observation.Record) {
 	if !b.noted(name, before, record) && b.store.Undecided != nil {
 		b.store.Undecided(source.Key{Namespace: b.namespace, Source: name})
@@ -107,7 +105,7 @@ func (b *book) noted(source deps.Source, before, record observation.Record) bool
 	return true
 }
 
-// holds tells whether the record of a source is still the one that a decision was made on. The caller holds the lock.
+// holds reports whether the record of a source still equals before. The caller holds the lock.
 func (b *book) holds(source deps.Source, before *observation.Record) bool {
 	shard := b.holder(source)
 	if shard == nil || before == nil {
@@ -133,7 +131,7 @@ func (b *book) commit(ctx context.Context, changes map[deps.Source]change) error
 	return nil
 }
 
-// flush writes the shards that hold delivered changes, if any; for a successor, those that hold anything that was noted.
+// flush writes the shards with delivered changes. For a successor it also writes the shards with any other note.
 func (b *book) flush(ctx context.Context, successor bool) error {
 	b.mu.Lock()
 	dirty := false
@@ -152,7 +150,7 @@ func (b *book) flush(ctx context.Context, successor bool) error {
 	return b.await(ctx, group)
 }
 
-// join returns the group to add to and sees to it that somebody writes it. The caller holds the lock.
+// join returns the next group and starts the writer if needed. The caller holds the lock.
 func (b *book) join() *batch {
 	if b.next == nil {
 		b.next = &batch{changes: map[deps.Source]change{}, moved: map[deps.Source]bool{}, done: make(chan struct{})}
@@ -173,8 +171,7 @@ func (b *book) await(ctx context.Context, group *batch) error {
 	}
 }
 
-// writeGroups writes one group after the other until none is left. It outlives the callers that wait: a write that
-// one of them gave up on may still be needed by another.
+// writeGroups writes groups until none is left. It uses no caller's context, because other callers may wait for the same write.
 func (b *book) writeGroups() {
 	for {
 		b.mu.Lock()
@@ -193,12 +190,13 @@ func (b *book) writeGroups() {
 	}
 }
 
-// write stores the shards that a group touches, and those left dirty.
+// write stores the shards that a group touches, and all dirty shards.
 func (b *book) write(ctx context.Context, group *batch) error {
 	b.mu.Lock()
 	pending := b.plan(group)
 	b.mu.Unlock()
-	// Where records move, they leave first: one that a crash loses in between is taken anew, and of two the old one might count.
+	// A moving record leaves its old shard first. A crash in between then costs only a new baseline. The other order would
+	// leave two records, and the outdated one might win.
 	for _, shard := range slices.SortedFunc(maps.Keys(pending), func(x, y *shard) int { return pending[y].left - pending[x].left }) {
 		content := pending[shard]
 		stored, err := b.store.save(ctx, b.namespace, shard, content.records)
@@ -219,8 +217,8 @@ func (b *book) write(ctx context.Context, group *batch) error {
 	return nil
 }
 
-// plan distributes a group over the shards and returns what each is to hold. Changes that no longer fit are taken out of
-// the group. The caller holds the lock.
+// plan distributes a group over the shards and returns their new content. It removes outdated changes from the group. The
+// caller holds the lock.
 func (b *book) plan(group *batch) map[*shard]*content {
 	planned := map[*shard]*content{}
 	contentOf := func(shard *shard) *content {
@@ -261,7 +259,7 @@ func (b *book) plan(group *batch) map[*shard]*content {
 	return planned
 }
 
-// holdOnce drops records that a shard has taken over from the others. The caller holds the lock.
+// holdOnce removes the records that moved to holder from all other shards. The caller holds the lock.
 func (b *book) holdOnce(holder *shard, written *content, changes map[deps.Source]change) {
 	for source := range changes {
 		if _, taken := written.records[source]; !taken {
@@ -307,10 +305,9 @@ func (b *book) roomy(planned map[*shard]*content) *shard {
 	return shard
 }
 
-// reload takes a shard anew after somebody else wrote it: another replica that leads, or a person. What was to be
-// written is void and is decided again, and so is what is pending in there: whoever wrote it may not come to deliver it.
-// Sources that are no longer on record are taken anew, and those looked at again that are on record with another version: the version
-// of a source whose labels changed is only noted, and lost here.
+// reload rereads a shard after another replica or a person wrote it. It has three kinds of sources observed again: pending
+// sources, which the other writer may never deliver; sources whose record is gone; and sources whose record has another
+// version, because a version that was only noted in memory is lost here.
 func (b *book) reload(ctx context.Context, shard *shard) {
 	object := &v1alpha1.KickLedger{}
 	err := b.store.reader.Get(ctx, types.NamespacedName{Namespace: b.store.namespace, Name: shard.name}, object)

@@ -34,9 +34,9 @@ func TestAReplicaThatLostTheLeadCannotOverwriteItsSuccessor(t *testing.T) {
 	}
 }
 
-// Found by stopping a leader for longer than its lease: what waited for the write that failed was decided on the same old
-// records, and went out with the version that the failure had brought.
-func TestWhatWaitedForAWriteThatLostIsVoidToo(t *testing.T) {
+// A leader may stall for longer than its lease. Changes queued behind its failed write rest on the same old records, so they
+// must not be written with the reloaded version.
+func TestChangesQueuedBehindAConflictFailToo(t *testing.T) {
 	writing, goOn := make(chan struct{}), make(chan struct{})
 	slow := false
 	c := newClient(t, interceptor.Funcs{
@@ -83,7 +83,7 @@ func TestWhatWaitedForAWriteThatLostIsVoidToo(t *testing.T) {
 	}
 }
 
-// Found by the crash matrix: the conflict undid that the change was delivered, and nobody looked at it again.
+// A conflict discards the note that a change was delivered.
 func TestAPendingChangeFoundAfterAConflictIsDeliveredAgain(t *testing.T) {
 	conflicts := false
 	c := newClient(t, interceptor.Funcs{
@@ -113,7 +113,7 @@ func TestAPendingChangeFoundAfterAConflictIsDeliveredAgain(t *testing.T) {
 	}
 }
 
-func TestASourceWhoseRecordSomebodyRemovedIsLookedAtAgain(t *testing.T) {
+func TestASourceWhoseRecordWasRemovedIsObservedAgain(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
 	var undecided []source.Key
@@ -140,7 +140,7 @@ func TestASourceWhoseRecordSomebodyRemovedIsLookedAtAgain(t *testing.T) {
 }
 
 // A restart waits until every source of the workload was read in its present version.
-func TestASourceWhoseVersionWasOnlyNotedIsLookedAtAgain(t *testing.T) {
+func TestASourceWhoseVersionWasOnlyNotedIsObservedAgain(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
 	var undecided []source.Key
@@ -169,8 +169,8 @@ func TestASourceWhoseVersionWasOnlyNotedIsLookedAtAgain(t *testing.T) {
 	}
 }
 
-// One ledger is refused when the leader goes, by a quota, say, or because somebody has edited it.
-func TestALedgerThatCannotBeWrittenKeepsNoOtherFromASuccessor(t *testing.T) {
+// At shutdown one ledger is refused, for example by a quota or after an edit.
+func TestAFailingLedgerDoesNotBlockTheOthersAtShutdown(t *testing.T) {
 	refused := errors.New("refused")
 	leaving := false
 	c := newClient(t, interceptor.Funcs{

@@ -1,7 +1,7 @@
 package ledger
 
 import (
-	"cmp"
+	"maps"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,7 +30,7 @@ func encode(source deps.Source, record observation.Record) v1alpha1.SourceRecord
 	}
 }
 
-// decode reports false for a record that cannot be read, which names no source that there could be.
+// decode returns false for a record without a valid kind and name.
 func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observation.Record, readable bool) {
 	name = deps.Source{Kind: record.Kind, Name: record.Name}
 	if name.Name == "" || !source.Known(name.Kind) {
@@ -81,11 +81,8 @@ func weightOf(source deps.Source, record observation.Record) int {
 // encodeAll lists records in a stable order, so that equal content is stored as equal bytes.
 func encodeAll(records map[deps.Source]observation.Record) []v1alpha1.SourceRecord {
 	list := make([]v1alpha1.SourceRecord, 0, len(records))
-	for source, record := range records {
-		list = append(list, encode(source, record))
+	for _, source := range slices.SortedFunc(maps.Keys(records), deps.Source.Compare) {
+		list = append(list, encode(source, records[source]))
 	}
-	slices.SortFunc(list, func(a, b v1alpha1.SourceRecord) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
-	})
 	return list
 }

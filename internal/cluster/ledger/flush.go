@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// flushDelay is how long a delivered change stays marked as pending in the ledger, waiting for company. A crash in between
-	// repeats the delivery, which changes nothing.
+	// flushDelay is how long the flusher waits for more deliveries before it clears their pending marks in one write. A
+	// crash in between repeats the delivery, which is harmless.
 	flushDelay = 3 * time.Second
-	// longestFlushDelay is how long it waits for company that keeps coming.
+	// longestFlushDelay bounds that wait while deliveries keep coming.
 	longestFlushDelay = time.Minute
 )
 

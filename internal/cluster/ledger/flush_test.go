@@ -9,9 +9,9 @@ import (
 	"k8s.io/utils/clock"
 )
 
-func TestDeliveredChangesWaitForCompany(t *testing.T) {
+func TestDeliveredChangesAreFlushedTogether(t *testing.T) {
 	for name, tc := range map[string]struct {
-		// every is the time between two changes, of which so many come.
+		// every is the time between two changes.
 		every   time.Duration
 		changes int
 		want    time.Duration

@@ -19,22 +19,21 @@ const KeySecret = "kick-fingerprint-key"
 // keySecretKey is the entry of the KeySecret.
 const keySecretKey = "key"
 
-// KeyFate says what became of the key of the fingerprints.
+// KeyFate is the result of KeepKey.
 type KeyFate string
 
-// What may become of the key while KICK runs.
+// The results of KeepKey.
 const (
 	// KeyKept: the Secret holds the key in use.
 	KeyKept KeyFate = "Kept"
 	// KeyRestored: the Secret was deleted and holds the key in use again. Nothing is lost.
 	KeyRestored KeyFate = "Restored"
-	// KeyReplaced: the Secret holds another key, which is in use from now on. Every source has to be observed again, for
-	// its record to be taken under it.
+	// KeyReplaced: the Secret holds another key, which KICK uses from now on. Every source has to be observed again to rebase its record.
 	KeyReplaced KeyFate = "Replaced"
 )
 
-// KeepKey brings the key in use and its Secret together again after the Secret has changed: version is its present
-// resourceVersion, empty if it is gone. A Secret that holds no key is an error, and the key in use stays in use.
+// KeepKey reconciles the key in use with its Secret. version is the Secret's current resourceVersion, empty if it was
+// deleted. A Secret without a valid key is an error and leaves the key in use unchanged.
 func (s *Store) KeepKey(ctx context.Context, version string) (KeyFate, error) {
 	s.keyLock.Lock()
 	defer s.keyLock.Unlock()
@@ -60,14 +59,12 @@ func (s *Store) KeepKey(ctx context.Context, version string) (KeyFate, error) {
 	return KeyReplaced, nil
 }
 
-// loadKey reads the key of the fingerprints, and makes one at the first start. A lost key is replaced: records made
-// under the old one are then taken anew.
+// loadKey reads the key of the fingerprints, or creates one if there is none. Records made under a lost key are rebased later.
 func (s *Store) loadKey(ctx context.Context) (fingerprint.Key, error) {
 	key, version, err := s.readKey(ctx)
 	if apierrors.IsNotFound(err) {
-		if key, err = newKey(); err == nil {
-			version, err = s.storeKey(ctx, key)
-		}
+		key = newKey()
+		version, err = s.storeKey(ctx, key)
 	}
 	if err != nil {
 		return fingerprint.Key{}, err
@@ -84,18 +81,16 @@ func (s *Store) readKey(ctx context.Context) (key fingerprint.Key, version strin
 	}
 	stored := secret.Data[keySecretKey]
 	if len(stored) != fingerprint.KeySize {
-		return key, "", fmt.Errorf("the Secret %s/%s must hold %d bytes of %q; delete it to have the key in use, or a new one, stored",
+		return key, "", fmt.Errorf("the Secret %s/%s must hold %d bytes of %q; delete it, and KICK stores a valid key",
 			s.namespace, KeySecret, fingerprint.KeySize, keySecretKey)
 	}
 	return fingerprint.NewKey(stored), secret.ResourceVersion, nil
 }
 
-func newKey() (fingerprint.Key, error) {
+func newKey() fingerprint.Key {
 	random := make([]byte, fingerprint.KeySize)
-	if _, err := rand.Read(random); err != nil {
-		return fingerprint.Key{}, fmt.Errorf("make a fingerprint key: %w", err)
-	}
-	return fingerprint.NewKey(random), nil
+	rand.Read(random) // It never returns an error.
+	return fingerprint.NewKey(random)
 }
 
 // storeKey makes the Secret of a key and returns its resourceVersion.

@@ -17,7 +17,7 @@ func keySecret(value string) *corev1.Secret {
 	return secret
 }
 
-func TestAKeyThatIsNoKeyIsRefused(t *testing.T) {
+func TestAnInvalidKeyIsRefused(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	if err := c.Create(t.Context(), keySecret("short")); err != nil {
 		t.Fatal(err)

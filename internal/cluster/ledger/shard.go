@@ -19,7 +19,7 @@ import (
 const (
 	maxRecords = 1000
 	maxWeight  = 512 << 10
-	// mostWeight is what a shard may grow to by its records. Beyond it, one that grows moves to another shard.
+	// mostWeight bounds the growth of a shard's records. Beyond it, a growing record moves to another shard.
 	mostWeight = 2 * maxWeight
 )
 
@@ -28,13 +28,13 @@ type shard struct {
 	name            string
 	resourceVersion string
 	records         map[deps.Source]observation.Record
-	// noted counts the delivered changes noted in memory, stored how many of them are durable.
+	// noted counts the deliveries noted in memory. stored counts how many of them are durable.
 	noted, stored int
-	// seen and kept count the other records noted in memory in the same way, of writes that changed no content.
+	// seen and kept count the same for notes of writes that changed no content.
 	seen, kept int
 }
 
-// content is what a shard is to hold after a write.
+// content is the planned state of a shard.
 type content struct {
 	records map[deps.Source]observation.Record
 	noted   int
@@ -43,7 +43,7 @@ type content struct {
 	left int
 }
 
-// roomy tells whether records leave room for another one.
+// roomy reports whether records leave room for another one.
 func roomy(records map[deps.Source]observation.Record) bool {
 	return len(records) < maxRecords && weightOfAll(records) < maxWeight
 }
@@ -60,11 +60,10 @@ func newShard(name string) *shard {
 	return &shard{name: name, records: map[deps.Source]observation.Record{}}
 }
 
-// dirty tells whether delivered changes are noted in memory alone.
+// dirty reports whether delivered changes are noted in memory alone.
 func (s *shard) dirty() bool { return s.noted != s.stored }
 
-// adopt takes over the state of an object read from the API server. Records that somebody has made unreadable are left
-// out: their sources are taken anew, as those without a record.
+// adopt takes over an object read from the API server. It skips unreadable records, so their sources get a new baseline.
 func (s *shard) adopt(ctx context.Context, object *v1alpha1.KickLedger) {
 	s.resourceVersion = object.ResourceVersion
 	s.records = make(map[deps.Source]observation.Record, len(object.Records))
@@ -79,7 +78,7 @@ func (s *shard) adopt(ctx context.Context, object *v1alpha1.KickLedger) {
 		s.records[source] = record
 	}
 	if unreadable > 0 {
-		log.FromContext(ctx).Info("records of a ledger cannot be read; their sources are taken anew",
+		log.FromContext(ctx).Info("records of a ledger cannot be read; their sources get a new baseline",
 			"ledger", object.Name, "records", unreadable)
 	}
 }
@@ -89,7 +88,7 @@ func (s *shard) snapshot() *content {
 	return &content{records: maps.Clone(s.records), noted: s.noted, seen: s.seen}
 }
 
-// settle takes over what a write has made durable. What was noted during the write stays.
+// settle applies a successful write to memory. It keeps the notes that were made during the write.
 func (s *shard) settle(resourceVersion string, written *content, changes map[deps.Source]change) {
 	s.resourceVersion = resourceVersion
 	s.stored, s.kept = written.noted, written.seen
@@ -102,8 +101,7 @@ func (s *shard) settle(resourceVersion string, written *content, changes map[dep
 	}
 }
 
-// save writes a ledger object and returns its new version. A ledger that somebody deleted is written anew, since
-// memory holds all of it.
+// save writes a ledger object and returns its new version. It recreates a deleted ledger from memory.
 func (s *Store) save(
 	ctx context.Context, namespace string, shard *shard, records map[deps.Source]observation.Record,
 ) (string, error) {

@@ -16,8 +16,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/observation"
 )
 
-// A label was written to a source, by whoever writes its content, and KICK has seen it. Its successor has to know that: it would take the
-// date of that write for the date of what it finds changed, or cannot compare.
+// The writer of a source's content has changed a label. The next leader has to know that write, or it would mistake its date
+// for the date of a change.
 func TestASuccessorKnowsTheWritesThatWereSeen(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	at := func(minutes int) time.Time { return noon.Add(time.Duration(minutes) * time.Minute) }

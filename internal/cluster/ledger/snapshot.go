@@ -11,33 +11,26 @@ import (
 	"github.com/kick-dev/kick/internal/core/observation"
 )
 
-// Snapshot is the content of the ledger at one time, for those who only read. It holds no digests, so that what is shown of
-// it can give none away: a record of it answers when something changed and which keys exist, and nothing about values.
+// Snapshot is a read-only copy of the ledger. It holds change times and key names but no digests, so its readers cannot leak any.
 type Snapshot struct {
 	records map[source.Key]observation.Record
 	ledgers int
 	pending int
 }
 
-// Read takes a snapshot of what is on record of the sources of a namespace, the empty one for all. The ledgers are those in
-// KICK's own namespace. It needs neither the key of the fingerprints nor any right but to list ledgers.
+// Read takes a snapshot of the records of a source namespace, or of all if that is empty. It needs only the permission to
+// list ledgers in KICK's own namespace.
 func Read(ctx context.Context, reader client.Reader, kickNamespace, sourceNamespace string) (*Snapshot, error) {
 	snapshot := &Snapshot{records: map[source.Key]observation.Record{}}
-	page := &v1alpha1.KickLedgerList{}
-	for {
-		err := reader.List(ctx, page, client.InNamespace(kickNamespace), client.Limit(pageSize), client.Continue(page.Continue))
-		if err != nil {
-			return nil, fmt.Errorf("list the ledgers of namespace %s: %w", kickNamespace, err)
+	err := eachLedger(ctx, reader, kickNamespace, func(object *v1alpha1.KickLedger) {
+		if sourceNamespace == "" || object.SourceNamespace == sourceNamespace {
+			snapshot.add(object)
 		}
-		for i := range page.Items {
-			if sourceNamespace == "" || page.Items[i].SourceNamespace == sourceNamespace {
-				snapshot.add(&page.Items[i])
-			}
-		}
-		if page.Continue == "" {
-			return snapshot, nil
-		}
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list the ledgers of namespace %s: %w", kickNamespace, err)
 	}
+	return snapshot, nil
 }
 
 func (s *Snapshot) add(object *v1alpha1.KickLedger) {
@@ -59,16 +52,10 @@ var present = []byte{}
 
 func withoutDigests(record observation.Record) observation.Record {
 	record.Fingerprint = nil
-	keys := record.Keys
-	if keys == nil {
-		return record
-	}
-	record.Keys = make(observation.Keys, len(keys))
-	for i, key := range keys {
+	for i, key := range record.Keys {
 		if key.Digest != nil {
-			key.Digest = present
+			record.Keys[i].Digest = present
 		}
-		record.Keys[i] = key
 	}
 	return record
 }

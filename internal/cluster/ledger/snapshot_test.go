@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/observation"
 )
 
-func TestASnapshotTellsTimesAndKeysAndNoDigest(t *testing.T) {
+func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
 	changed := time.Date(2026, 8, 6, 12, 0, 0, 1000, time.UTC)

@@ -1,12 +1,13 @@
-// Package ledger is the durable memory of the sources: Ω, §4 of the model. It is loaded once by the leader, which
-// then owns it; every write carries the version it was read at, so that a replica that wrongly believes to lead
-// cannot overwrite what the leader knows.
+// Package ledger stores the records of the sources durably. The leader loads it once and then owns it. Every write carries
+// the version that was read, so a former leader cannot overwrite its successor.
 package ledger
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -32,11 +33,10 @@ type Store struct {
 	Written func()
 	// WriteFailed counts the writes that failed, other than by a lost race; it may be nil.
 	WriteFailed func()
-	// Undecided is told of sources to look at because somebody else wrote the ledger: those with a change that is pending in
-	// it, those of another version in it, those that are no longer in it, and those of which a note came too late. It may be nil.
+	// Undecided receives the sources to observe again after another writer changed their records. It may be nil.
 	Undecided func(...source.Key)
 
-	// keyLock keeps two looks at the Secret of the key apart. keyVersion is the resourceVersion at which it was last seen.
+	// keyLock serializes KeepKey. keyVersion is the last seen resourceVersion of the key's Secret.
 	keyLock    sync.Mutex
 	keyVersion string
 
@@ -63,25 +63,34 @@ func (s *Store) Load(ctx context.Context) error {
 		return err
 	}
 	books := map[string]*book{}
-	page := &v1alpha1.KickLedgerList{}
-	for {
-		err := s.reader.List(ctx, page, client.InNamespace(s.namespace), client.Limit(pageSize), client.Continue(page.Continue))
-		if err != nil {
-			return fmt.Errorf("load the ledgers: %w", err)
+	err = eachLedger(ctx, s.reader, s.namespace, func(object *v1alpha1.KickLedger) {
+		name := object.SourceNamespace
+		if books[name] == nil {
+			books[name] = newBook(s, name)
 		}
-		for i := range page.Items {
-			name := page.Items[i].SourceNamespace
-			if books[name] == nil {
-				books[name] = newBook(s, name)
-			}
-			books[name].adopt(ctx, &page.Items[i])
-		}
-		if page.Continue == "" {
-			break
-		}
+		books[name].adopt(ctx, object)
+	})
+	if err != nil {
+		return fmt.Errorf("load the ledgers: %w", err)
 	}
 	s.key, s.books, s.loaded = key, books, true
 	return nil
+}
+
+// eachLedger visits the ledgers of a namespace, holding one page in memory at a time.
+func eachLedger(ctx context.Context, reader client.Reader, namespace string, visit func(*v1alpha1.KickLedger)) error {
+	for next := ""; ; {
+		var page v1alpha1.KickLedgerList
+		if err := reader.List(ctx, &page, client.InNamespace(namespace), client.Limit(pageSize), client.Continue(next)); err != nil {
+			return err
+		}
+		for i := range page.Items {
+			visit(&page.Items[i])
+		}
+		if next = page.Continue; next == "" {
+			return nil
+		}
+	}
 }
 
 // Key is the key under which fingerprints are to be made.
@@ -91,8 +100,7 @@ func (s *Store) Key() fingerprint.Key {
 	return s.key
 }
 
-// Get returns the record of a source, nil if there is none. Only what is durable is returned, but for what Note has
-// changed.
+// Get returns the record of a source, nil if there is none. The record is durable, except for changes by Note.
 func (s *Store) Get(key source.Key) *observation.Record {
 	book := s.book(key.Namespace, false)
 	if book == nil {
@@ -101,15 +109,14 @@ func (s *Store) Get(key source.Key) *observation.Record {
 	return book.get(key.Source)
 }
 
-// Put makes a record durable and returns when it is. Records of one namespace that are put while a write is under way
-// go together into the next one. It is an error if the present record is no longer the one before, nil for none, on
-// which the new one was decided: then it has to be decided again.
+// Put stores a record and waits until it is durable. Records of one namespace that arrive during a write share the next
+// write. Put fails if the current record is not before (nil for none); the caller then has to observe the source again.
 func (s *Store) Put(ctx context.Context, key source.Key, before *observation.Record, record observation.Record) error {
 	return s.book(key.Namespace, true).commit(ctx, map[deps.Source]change{key.Source: {before: before, after: &record}})
 }
 
-// PutAll makes the first records of sources of one namespace durable together and returns when they are. It is an error
-// if one of them has a record already, which is left as it is.
+// PutAll stores the first records of several sources of one namespace, and waits until they are durable. If a source already
+// has a record, PutAll keeps that record and returns an error.
 func (s *Store) PutAll(ctx context.Context, namespace string, records map[deps.Source]observation.Record) error {
 	changes := make(map[deps.Source]change, len(records))
 	for source, record := range records {
@@ -131,8 +138,8 @@ func (s *Store) Forget(ctx context.Context, key source.Key) error {
 	return book.commit(ctx, map[deps.Source]change{key.Source: {before: present}})
 }
 
-// Note changes a record in memory; it becomes durable with the next write of its namespace. It is meant for what may
-// be lost: a version seen, a change delivered. It is lost if the present record is no longer the one before.
+// Note changes a record in memory, and a later write makes it durable. Use it only for facts that may be lost, such as a
+// seen version or a delivered change. The note is dropped if the current record is not before.
 func (s *Store) Note(key source.Key, before, record observation.Record) {
 	s.book(key.Namespace, true).note(key.Source, before, record)
 }
@@ -151,21 +158,18 @@ func (s *Store) Keys() []source.Key {
 // Size is the number of sources on record, zero before Load.
 func (s *Store) Size() int { return len(s.Keys()) }
 
-// Flush writes what Note has left in memory about delivered changes.
+// Flush stores the noted deliveries.
 func (s *Store) Flush(ctx context.Context) error { return s.flush(ctx, false) }
 
-// Leave writes all that Note has left in memory. A successor needs the dates of writes that changed no content: it would take them for
-// those of what it finds changed, or cannot compare.
+// Leave stores all notes. The next leader needs the dates of writes that changed no content, or it would mistake them for
+// the dates of changes.
 func (s *Store) Leave(ctx context.Context) error { return s.flush(ctx, true) }
 
 func (s *Store) flush(ctx context.Context, successor bool) error {
 	s.mu.Lock()
-	books := make([]*book, 0, len(s.books))
-	for _, book := range s.books {
-		books = append(books, book)
-	}
+	books := slices.Collect(maps.Values(s.books))
 	s.mu.Unlock()
-	var fails []error // One ledger that cannot be written holds up no other.
+	var fails []error // A failing ledger must not block the others.
 	for _, book := range books {
 		if ctx.Err() != nil {
 			break
@@ -175,7 +179,7 @@ func (s *Store) flush(ctx context.Context, successor bool) error {
 	return errors.Join(append(fails, ctx.Err())...)
 }
 
-// book returns the book of a namespace. Without one it opens one, or returns nil.
+// book returns the book of a namespace. A missing book is created if open is true, and nil otherwise.
 func (s *Store) book(namespace string, open bool) *book {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -24,7 +24,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/observation"
 )
 
-// The behaviour of the ledger is tested on a real API server; here are the failures that one does not produce on demand.
+// The specs test the ledger on a real API server. These tests cover the failures that a server does not produce on demand.
 
 func newClient(t *testing.T, funcs interceptor.Funcs) client.WithWatch {
 	t.Helper()
@@ -188,7 +188,7 @@ func TestWritesOfOneNamespaceAreGrouped(t *testing.T) {
 	}
 }
 
-func TestADeletedLedgerIsWrittenAnewFromMemory(t *testing.T) {
+func TestADeletedLedgerIsRecreatedFromMemory(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	store := loaded(t, c)
 	for _, name := range []string{"a", "b"} {

@@ -15,8 +15,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 )
 
-// Server-side apply notes the fields as they were sent: who applies stringData owns that, and nothing of data.
-func TestWhoAppliesStringDataHasWrittenContent(t *testing.T) {
+// Server-side apply records the fields as they were sent, so the manager owns stringData and not data.
+func TestApplyingStringDataWritesContent(t *testing.T) {
 	manager := managedfieldstest.NewTestFieldManager(
 		applyconfigurations.NewTypeConverter(clientgoscheme.Scheme), schema.GroupVersionKind{Version: "v1", Kind: "Secret"})
 	applied := &unstructured.Unstructured{Object: map[string]any{

@@ -19,27 +19,27 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/intern"
 )
 
-// entry is what the cache holds of a source. Clusters have many more Secrets and ConfigMaps than anybody consumes, and a whole
+// entry is the cached form of a source. Clusters have many more Secrets and ConfigMaps than anybody consumes, and a whole
 // metav1.ObjectMeta takes five times the memory.
 type entry struct {
-	// ObjectMeta is what the sources of one namespace with the same writers say alike. They share it: it is never written to.
+	// ObjectMeta is shared by all sources with the same namespace and writers. It is never modified.
 	*metav1.ObjectMeta
 	name    string
 	version string
 	labels  map[string]string
-	// lastWrite is λ, in seconds since 1970.
+	// lastWrite is the result of LastWrite, in seconds since 1970.
 	lastWrite int64
 }
 
-// Slim is a cache transform: of a source it keeps name, version, labels and, as a single managedFields entry, its writers and
-// their last write. A Cache reads back what it returns.
+// Slim is a cache transform. It keeps the name, version and labels of a source, its writers and their last write. Only a
+// Cache can read the result.
 func Slim(object any) (any, error) {
 	metadata, ok := object.(*metav1.PartialObjectMetadata)
 	if !ok {
 		return object, nil
 	}
 	return &entry{
-		ObjectMeta: alike.Share(metadata.Namespace+"\x00"+Writers(metadata), func(string) *metav1.ObjectMeta { return alikeOf(metadata) }),
+		ObjectMeta: sharedMeta.Share(metadata.Namespace+"\x00"+Writers(metadata), func(string) *metav1.ObjectMeta { return newSharedMeta(metadata) }),
 		name:       metadata.Name,
 		version:    metadata.ResourceVersion,
 		labels:     intern.Map(metadata.Labels),
@@ -47,10 +47,10 @@ func Slim(object any) (any, error) {
 	}, nil
 }
 
-// alike holds what sources say alike, by their namespace and writers.
-var alike intern.Pool[*metav1.ObjectMeta]
+// sharedMeta holds the shared metadata, by namespace and writers.
+var sharedMeta intern.Pool[*metav1.ObjectMeta]
 
-func alikeOf(metadata *metav1.PartialObjectMetadata) *metav1.ObjectMeta {
+func newSharedMeta(metadata *metav1.PartialObjectMetadata) *metav1.ObjectMeta {
 	shared := &metav1.ObjectMeta{Namespace: intern.String(metadata.Namespace)}
 	if writers := Writers(metadata); writers != "" {
 		shared.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: intern.String(writers)}}
@@ -70,10 +70,10 @@ func (e *entry) GetLabels() map[string]string { return e.labels }
 // GetObjectMeta implements metav1.ObjectMetaAccessor.
 func (e *entry) GetObjectMeta() metav1.Object { return e }
 
-// GetObjectKind implements runtime.Object. The kind is that of the informer.
+// GetObjectKind implements runtime.Object. Only the informer knows the kind.
 func (e *entry) GetObjectKind() schema.ObjectKind { return schema.EmptyObjectKind }
 
-// DeepCopyObject implements runtime.Object. What is never written to need not be copied.
+// DeepCopyObject implements runtime.Object. A shallow copy is enough, because entries are never modified.
 func (e *entry) DeepCopyObject() runtime.Object {
 	same := *e
 	return &same
@@ -91,8 +91,8 @@ func (e *entry) metadata() metav1.ObjectMeta {
 	return whole
 }
 
-// Cache finds the metadata of sources in the informers of a cache of controller-runtime, which cannot read what Slim makes of
-// it. The zero value is ready for use.
+// Cache reads the metadata of sources from controller-runtime's informers, whose own reader cannot handle the entries of
+// Slim. The zero value is ready for use.
 type Cache struct {
 	mu       sync.RWMutex
 	indexers map[v1alpha1.SourceKind][]toolscache.Indexer
@@ -127,8 +127,7 @@ func kindOf(object runtime.Object) (v1alpha1.SourceKind, bool) {
 	return kind, Known(kind)
 }
 
-// Reader reads the metadata of single sources from the informers that NewInformer made. The cache that they belong to is asked
-// first, so that nothing is read before it was listed.
+// Reader returns a reader for the metadata of single sources. Each read waits until the informer has its first list.
 func (c *Cache) Reader(informers cache.Informers) client.Reader {
 	return &cacheReader{Cache: c, informers: informers}
 }
@@ -163,7 +162,7 @@ func (r *cacheReader) List(context.Context, client.ObjectList, ...client.ListOpt
 	return errors.New("list the cache of sources: it reads single ones alone")
 }
 
-// find returns what is cached under a key, nil if there is nothing. Each watched namespace has an informer of its own.
+// find returns the entry under a key, or nil. Each watched namespace has an informer of its own.
 func (c *Cache) find(kind v1alpha1.SourceKind, key string) (*entry, error) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()

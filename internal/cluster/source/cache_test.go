@@ -137,7 +137,7 @@ func TestTheCacheHoldsNothingButSources(t *testing.T) {
 	}
 }
 
-func TestASlimSourceTellsEventHandlersWhoItIs(t *testing.T) {
+func TestASlimSourceKeepsItsIdentityForEventHandlers(t *testing.T) {
 	once := slim(t, stored("shop", "db"))
 	if got := source.KeyOf(v1alpha1.Secret, once); got != secretKey("shop", "db") {
 		t.Errorf("key %s", got)
@@ -156,7 +156,7 @@ func TestASlimSourceTellsEventHandlersWhoItIs(t *testing.T) {
 	}
 }
 
-func TestSlimSourcesShareWhatTheySayAlike(t *testing.T) {
+func TestSlimSourcesShareEqualValues(t *testing.T) {
 	first, second := slim(t, stored("shop", "db")), slim(t, stored("shop", "cache"))
 	if &first.GetManagedFields()[0] != &second.GetManagedFields()[0] {
 		t.Error("each has writers of its own")

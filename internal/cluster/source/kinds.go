@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -38,7 +39,7 @@ func Objects() []client.Object {
 func secretContent(object client.Object) fingerprint.Content {
 	secret := object.(*corev1.Secret)
 	return fingerprint.Content{
-		Kind: v1alpha1.Secret, Type: string(secret.Type), Immutable: secret.Immutable != nil && *secret.Immutable, Data: secret.Data,
+		Kind: v1alpha1.Secret, Type: string(secret.Type), Immutable: ptr.Deref(secret.Immutable, false), Data: secret.Data,
 	}
 }
 
@@ -49,6 +50,6 @@ func configMapContent(object client.Object) fingerprint.Content {
 		text[name] = []byte(value)
 	}
 	return fingerprint.Content{
-		Kind: v1alpha1.ConfigMap, Immutable: configMap.Immutable != nil && *configMap.Immutable, Data: text, BinaryData: configMap.BinaryData,
+		Kind: v1alpha1.ConfigMap, Immutable: ptr.Deref(configMap.Immutable, false), Data: text, BinaryData: configMap.BinaryData,
 	}
 }

@@ -51,9 +51,8 @@ func KeyOf(kind v1alpha1.SourceKind, object client.Object) Key {
 	}
 }
 
-// LastWrite is λ: the latest of the creation of an object and the writes that the API server dates in its
-// managedFields, in whole seconds. Entries of managers that own no content are left out: whoever only annotates a
-// source has not written what its consumers read.
+// LastWrite returns the latest date, in whole seconds, among the creation of an object and the writes in its managedFields.
+// It skips managers that own no content, because an annotation changes nothing that consumers read.
 func LastWrite(object client.Object) time.Time {
 	latest := object.GetCreationTimestamp().Time
 	for _, entry := range object.GetManagedFields() {
@@ -76,8 +75,8 @@ func Writers(object client.Object) string {
 	return strings.Join(slices.Compact(writers), ", ")
 }
 
-// ownsContent tells whether a set of fields holds any that counts as content. One that does not say is taken to. Who applies stringData
-// on the server's side owns that: the API server notes the fields as they were sent.
+// ownsContent reports whether a set of fields includes content. A missing or unreadable set counts as content. So does
+// stringData, because server-side apply records the fields as they were sent.
 func ownsContent(fields *metav1.FieldsV1) bool {
 	if fields == nil {
 		return true
@@ -114,8 +113,8 @@ func (r *Reader) Metadata(ctx context.Context, key Key) (*metav1.PartialObjectMe
 	return object, nil
 }
 
-// Sight reads a source from the API server and digests its content. It reports false if the source does not exist. What is
-// read is no older than its metadata in the cache and than the version on record, empty for none, and may be behind by a moment.
+// Sight reads a source from the API server and digests its content. It returns false if the source does not exist. The
+// result may lag a moment, but is no older than the cached metadata or the recorded version, which may be empty.
 func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, recorded string) (observation.Sight, bool, error) {
 	shown, err := r.Metadata(ctx, key)
 	if err != nil {
@@ -143,9 +142,9 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 	}, true, nil
 }
 
-// notOlderThan asks for an object that is as new as its metadata. The API server has that in its cache and need not ask etcd.
-// Where a newer version is on record, another API server has shown it: one that is behind would show what was there before as a
-// change, so the object is read as of the moment.
+// notOlderThan lets the API server answer from its cache, with an object at least as new as the metadata. If the metadata is
+// not newer than the record, it asks for a consistent read instead. A lagging API server could otherwise return old content,
+// which would look like a change.
 //
 // Source: https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions, "Not older than".
 func notOlderThan(shown *metav1.PartialObjectMetadata, recorded string) *client.GetOptions {

@@ -63,7 +63,7 @@ func TestLastWriteIsTheCreationOfAnObjectWithoutManagedFields(t *testing.T) {
 	}
 }
 
-// What an API server answers to a version that it has not.
+// The API server's answer to a version that it does not have.
 func tooLargeVersion() error {
 	return &apierrors.StatusError{ErrStatus: metav1.Status{
 		Status: metav1.StatusFailure, Code: http.StatusGatewayTimeout, Reason: metav1.StatusReasonTimeout,

@@ -12,8 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/deps"
 )
 
-// ReferenceIndex is the cache index of workloads by the sources they consume; its values are those of
-// deps.Source.String.
+// ReferenceIndex is the cache index of workloads by the sources they consume; deps.Source.String makes its values.
 const ReferenceIndex = "spec.references"
 
 // Client reads and stamps workloads.
@@ -24,7 +23,7 @@ type Client struct {
 	Live client.Reader
 	// Writer writes stamps.
 	Writer client.Writer
-	// Namespaced is true where no request may go beyond some namespaces. Then nodes are not looked at.
+	// Namespaced is true if KICK may make no cluster-wide request. It then does not read nodes.
 	Namespaced bool
 }
 
@@ -73,7 +72,7 @@ func (c *Client) Consumers(ctx context.Context, namespace string, source deps.So
 	return c.list(ctx, client.InNamespace(namespace), client.MatchingFields{ReferenceIndex: source.String()})
 }
 
-// Consumed tells whether any workload of the namespace consumes the source, from the cache.
+// Consumed reports whether any workload of the namespace consumes the source, from the cache.
 func (c *Client) Consumed(ctx context.Context, namespace string, source deps.Source) (bool, error) {
 	consumers, err := c.list(ctx, client.InNamespace(namespace), client.MatchingFields{ReferenceIndex: source.String()}, client.Limit(1))
 	return len(consumers) > 0, err

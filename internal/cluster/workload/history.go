@@ -10,8 +10,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Stamps returns the values of the restartedAt annotation that the workload's own revisions carry, whoever wrote them.
-// What cannot be read of a revision is no value.
+// Stamps returns the values of restartedAt in the workload's own revisions, from any writer. It skips unreadable revisions.
 func (i *Inspection) Stamps(ctx context.Context) ([]string, error) {
 	if i.workload.kind.replicaSets {
 		return i.replicaSetStamps(ctx)
@@ -35,15 +34,12 @@ func (i *Inspection) replicaSetStamps(ctx context.Context) ([]string, error) {
 	}
 	var stamps []string
 	for j := range i.replicaSets {
-		if metav1.IsControlledBy(&i.replicaSets[j], i.workload.object) {
-			stamps = appendStamp(stamps, i.replicaSets[j].Spec.Template.Annotations)
-		}
+		stamps = appendStamp(stamps, i.replicaSets[j].Spec.Template.Annotations)
 	}
 	return stamps, nil
 }
 
-// recorded reads the annotations of the Pod template out of the data of a ControllerRevision: the patch, in JSON, by which
-// the controllers of StatefulSets and DaemonSets return to it.
+// recorded reads the annotations of the Pod template from the data of a ControllerRevision, which is a patch in JSON.
 func recorded(data []byte) map[string]string {
 	var patch struct {
 		Spec struct {

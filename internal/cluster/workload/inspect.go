@@ -50,8 +50,8 @@ func (i *Inspection) Revision(ctx context.Context) (*rollout.Revision, error) {
 	return found(revision, ok)
 }
 
-// unchanged tells whether the workload still has the spec it was judged by. Where the newest revision counts as the current
-// one, a workload from a cache that lags behind would be given the revision of a template that it does not show yet.
+// unchanged reports whether the workload still has the judged spec. For a kind whose newest revision counts as current, a
+// lagging cache would otherwise pair an old template with a new revision.
 func (i *Inspection) unchanged(ctx context.Context) (bool, error) {
 	present := i.workload.kind.object()
 	err := i.live.Get(ctx, i.workload.Key.objectKey(), present)
@@ -71,9 +71,8 @@ func found(revision rollout.Revision, ok bool) (*rollout.Revision, error) {
 // Pods returns the Pods that the workload owns and that run something, or are going to.
 func (i *Inspection) Pods(ctx context.Context) ([]freshness.Pod, error) { return i.pods(ctx) }
 
-// LatePods returns them as the API server has them in its cache, which may be a moment behind. It neither asks etcd nor waits:
-// for a list without that moment, the API server waits until etcd tells how far the cache is, for which it asks ten times a
-// second at most.
+// LatePods is Pods from the API server's cache, which may lag a moment. It is faster: for a consistent list the API server
+// waits for a progress report from etcd, which it requests at most ten times a second.
 //
 // Source: https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions, "Any".
 func (i *Inspection) LatePods(ctx context.Context) ([]freshness.Pod, error) {
@@ -113,8 +112,8 @@ func (i *Inspection) owned(ctx context.Context, options ...client.ListOption) ([
 	return owned, nil
 }
 
-// owns tells whether a Pod belongs to the workload. Its ReplicaSet is looked up only if its name does not say whose it
-// is.
+// owns reports whether a Pod belongs to the workload. It lists ReplicaSets only if the name of the Pod's ReplicaSet does not
+// show the owner.
 func (i *Inspection) owns(ctx context.Context, pod *corev1.Pod) (bool, error) {
 	controller := metav1.GetControllerOfNoCopy(pod)
 	switch {
@@ -130,11 +129,10 @@ func (i *Inspection) owns(ctx context.Context, pod *corev1.Pod) (bool, error) {
 	if err := i.listReplicaSets(ctx); err != nil {
 		return false, err
 	}
-	return slices.ContainsFunc(i.replicaSets, func(set appsv1.ReplicaSet) bool {
-		return set.UID == controller.UID && metav1.IsControlledBy(&set, i.workload.object)
-	}), nil
+	return slices.ContainsFunc(i.replicaSets, func(set appsv1.ReplicaSet) bool { return set.UID == controller.UID }), nil
 }
 
+// listReplicaSets reads the ReplicaSets that the workload controls.
 func (i *Inspection) listReplicaSets(ctx context.Context) error {
 	if i.listed {
 		return nil
@@ -143,7 +141,8 @@ func (i *Inspection) listReplicaSets(ctx context.Context) error {
 	if err := i.list(ctx, &list); err != nil {
 		return err
 	}
-	i.replicaSets, i.listed = list.Items, true
+	foreign := func(set appsv1.ReplicaSet) bool { return !metav1.IsControlledBy(&set, i.workload.object) }
+	i.replicaSets, i.listed = slices.DeleteFunc(list.Items, foreign), true
 	return nil
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-func TestReplicaSetsAreListedOnlyForPodsWhoseOwnerTheirNamesDoNotTell(t *testing.T) {
+func TestReplicaSetsAreListedOnlyIfNamesDoNotShowTheOwner(t *testing.T) {
 	controlledBy := func(kind, name, uid string) []metav1.OwnerReference {
 		return []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: kind, Name: name, UID: types.UID(uid), Controller: new(true)}}
 	}

@@ -27,15 +27,15 @@ type kind struct {
 	template func(client.Object) *corev1.PodTemplateSpec
 	selector func(client.Object) *metav1.LabelSelector
 	state    func(client.Object) rollout.State
-	// reduce drops what state and revision do not read.
+	// reduce drops the fields that state and revision do not read.
 	reduce func(client.Object)
-	// replicaSets is true where Pods belong to ReplicaSets, which are then also the revisions.
+	// replicaSets is true if Pods belong to ReplicaSets, which are then also the revisions.
 	replicaSets bool
 	// revision finds the current revision among ControllerRevisions, where there are no ReplicaSets.
 	revision func(client.Object, []appsv1.ControllerRevision) (rollout.Revision, bool)
 	// observed is the generation that the controller of the workload has seen.
 	observed func(client.Object) int64
-	// newestRevision is true where the workload does not name its current revision, so that the newest one counts.
+	// newestRevision is true if the workload does not name its current revision, so that the newest one counts.
 	newestRevision bool
 }
 
@@ -111,7 +111,7 @@ func Objects() []client.Object {
 	return objects
 }
 
-// Known tells whether a kind is one of workloads.
+// Known reports whether KICK restarts workloads of a kind.
 func Known(name v1alpha1.WorkloadKind) bool { return kinds[name] != nil }
 
 // NewObject returns an empty object of a kind, false if the kind is no workload.

@@ -8,7 +8,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -18,7 +17,7 @@ import (
 // Events are read to say why a rollout does not complete.
 // +kubebuilder:rbac:groups="",resources=events,verbs=list
 
-// Obstacle says what stands in the way of the workload's rollout, empty if nothing is to be seen.
+// Obstacle says why the workload's rollout does not complete, empty if it finds no cause.
 func (i *Inspection) Obstacle(ctx context.Context, now time.Time) (string, error) {
 	var evidence obstacle.Evidence
 	var err error
@@ -36,7 +35,7 @@ func (i *Inspection) Obstacle(ctx context.Context, now time.Time) (string, error
 	return obstacle.In(evidence, now), nil
 }
 
-// refusal is why the API server does not take the Pods of the workload, empty if it does.
+// refusal says why the API server refuses the Pods of the workload, empty if it accepts them.
 func (i *Inspection) refusal(ctx context.Context) (string, error) {
 	if !i.workload.kind.replicaSets {
 		events, err := i.events(ctx, i.workload.UID())
@@ -46,11 +45,7 @@ func (i *Inspection) refusal(ctx context.Context) (string, error) {
 		return "", err
 	}
 	for j := range i.replicaSets {
-		set := &i.replicaSets[j]
-		if !metav1.IsControlledBy(set, i.workload.object) {
-			continue
-		}
-		for _, condition := range set.Status.Conditions {
+		for _, condition := range i.replicaSets[j].Status.Conditions {
 			if condition.Type == appsv1.ReplicaSetReplicaFailure && condition.Status == corev1.ConditionTrue {
 				return condition.Message, nil
 			}
@@ -59,7 +54,7 @@ func (i *Inspection) refusal(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// events about one object. There are none for who may not read them.
+// events lists the events of one object. A forbidden list counts as empty.
 func (i *Inspection) events(ctx context.Context, about types.UID) ([]corev1.Event, error) {
 	var list corev1.EventList
 	err := i.live.List(ctx, &list, client.InNamespace(i.workload.Key.Namespace), client.MatchingFields{"involvedObject.uid": string(about)})

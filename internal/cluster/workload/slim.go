@@ -10,9 +10,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// Slim is a cache transform: it drops from a workload what no decision looks at, which is most of it. Of the Pod
-// template it keeps the references to sources, the names of the containers that hold them, the stamp and a digest of the whole. What
-// workloads say alike they share.
+// Slim is a cache transform that drops the fields no decision reads, which is most of a workload. Of the Pod template it keeps the
+// references to sources, the names of their containers, the stamp and a digest of the whole. Workloads share equal values.
 func Slim(object any) (any, error) {
 	cached, ok := object.(client.Object)
 	if !ok {
@@ -46,14 +45,13 @@ func slimMetadata(object client.Object) {
 	object.SetFinalizers(nil)
 	object.SetLabels(intern.Map(object.GetLabels()))
 	annotations := object.GetAnnotations()
-	if annotations[corev1.LastAppliedConfigAnnotation] != "" { // What is shared is never written to, and lacks it.
+	if annotations[corev1.LastAppliedConfigAnnotation] != "" { // A shared map lacks this key, so it is never modified here.
 		delete(annotations, corev1.LastAppliedConfigAnnotation)
 	}
 	object.SetAnnotations(intern.Map(annotations))
 }
 
-// slimContainers leaves out containers that read no source, which most sidecars are: a container takes much room even when it
-// is empty.
+// slimContainers drops the containers that read no source, such as most sidecars. Even an empty container takes much memory.
 func slimContainers(containers []corev1.Container, volumes []corev1.Volume) []corev1.Container {
 	var readers []corev1.Container
 	for i := range containers {
@@ -102,7 +100,7 @@ func slimVolumes(volumes []corev1.Volume) []corev1.Volume {
 	return exact(slim)
 }
 
-// exact copies a list that has grown to one without room to spare.
+// exact returns a list without spare capacity.
 func exact[T any](list []T) []T {
 	if len(list) == cap(list) {
 		return list

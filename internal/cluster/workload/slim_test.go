@@ -131,7 +131,7 @@ func TestSlimLeavesOutContainersThatReadNoSource(t *testing.T) {
 	}
 }
 
-func TestSlimWorkloadsShareWhatTheySayAlike(t *testing.T) {
+func TestSlimWorkloadsShareEqualValues(t *testing.T) {
 	first, second := slim(t, webWithSidecars("web")), slim(t, webWithSidecars("api"))
 	for name, pair := range map[string][2]map[string]string{
 		"labels":              {first.Labels, second.Labels},

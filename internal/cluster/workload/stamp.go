@@ -18,7 +18,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// ErrMoved says that the workload is no longer the one that was judged, so nothing was written.
+// ErrMoved means that the workload changed after it was judged, so nothing was written.
 var ErrMoved = errors.New("the workload changed since it was judged")
 
 // ErrDropped says that the API server accepted the stamp and stored the workload without it.
@@ -35,10 +35,9 @@ type operation struct {
 	Value any    `json:"value"`
 }
 
-// Stamp writes value to the restartedAt annotation of the Pod template: A(w), §8 of the model, the only write to a
-// workload. The patch holds that one annotation and the preconditions that make it void on any object but the one
-// judged. A change outside the Pod template, such as scaling, is no reason to judge again; ErrMoved means any other. A
-// workload from the cache is stamped at the version judged, and otherwise only if nothing that a decision looks at differs.
+// Stamp writes value to the annotation restartedAt of the Pod template. This is KICK's only write to a workload. Preconditions bind the
+// patch to the judged object. Stamp tolerates a change such as scaling, and returns ErrMoved if the template changed or the workload was
+// paused or recreated. For a cached workload, every field that a decision reads has to be unchanged.
 func (c *Client) Stamp(ctx context.Context, judged *Workload, value string) error {
 	current := judged
 	if judged.cached {
@@ -76,13 +75,13 @@ func (c *Client) stampLive(ctx context.Context, judged *Workload, value string) 
 			return ErrMoved
 		}
 		if current.Generation() == tried {
-			return refusal // The preconditions hold: it is an admission policy that finds the change invalid.
+			return refusal // The preconditions hold, so an admission policy refused the change.
 		}
 	}
 	return ErrMoved
 }
 
-// patch writes a stamp and looks whether it was stored.
+// patch writes a stamp and checks that the API server stored it.
 func (c *Client) patch(ctx context.Context, judged *Workload, patch client.Patch, value string) error {
 	object := judged.kind.object()
 	object.SetNamespace(judged.Key.Namespace)
@@ -90,38 +89,34 @@ func (c *Client) patch(ctx context.Context, judged *Workload, patch client.Patch
 	if err := c.Writer.Patch(ctx, object, patch, client.FieldOwner(v1alpha1.FieldManager)); err != nil {
 		return fmt.Errorf("stamp workload %s: %w", judged.Key, err)
 	}
-	return checkStored(object, value)
-}
-
-func checkStored(object client.Object, value string) error {
 	if stored, ok := Of(object); ok && stored.Stamp() == value {
 		return nil
 	}
 	return ErrDropped
 }
 
-// sameForStamp tells whether all that the judgement looked at of the spec is unchanged.
+// sameForStamp reports whether the judged parts of the spec are unchanged.
 func sameForStamp(judged, current *Workload) bool {
 	return current != nil && judged.UID() == current.UID() &&
 		judged.Rollout().Paused == current.Rollout().Paused &&
 		equality.Semantic.DeepEqual(judged.template(), current.template())
 }
 
-// sameForDecision tells whether a workload is still as the cache had it, in all that a decision about a restart looks at.
+// sameForDecision reports whether the live workload equals the cached one in every field that a decision reads.
 func sameForDecision(judged, current *Workload) bool {
 	return current != nil && judged.UID() == current.UID() && judged.Generation() == current.Generation() &&
 		maps.Equal(judged.Labels(), current.Labels()) && progress(judged) == progress(current)
 }
 
-// progress is the state of a rollout without what only describes it.
+// progress is the state of a rollout without its descriptive fields.
 func progress(w *Workload) rollout.State {
 	state := w.Rollout()
 	state.RevisedBy, state.Message = time.Time{}, ""
 	return state
 }
 
-// stampAtVersion is a merge patch (RFC 7386) that the API server applies to the version judged alone. What else the template
-// has of annotations is not known of a workload from the cache.
+// stampAtVersion builds a merge patch (RFC 7386) that applies only to the judged version. A JSON patch would need to know
+// whether the template has other annotations, which the cache drops.
 func stampAtVersion(judged *Workload, value string) []byte {
 	return fmt.Appendf(nil, `{"metadata":{"uid":%q,"resourceVersion":%q},"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`,
 		judged.UID(), judged.Version(), v1alpha1.RestartedAtAnnotation, value)

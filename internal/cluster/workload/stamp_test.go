@@ -17,7 +17,7 @@ import (
 
 // A cache that lags behind does not come about on demand, so what the API server has is changed here after the cache was
 // filled.
-func TestAWorkloadFromALaggingCacheIsStampedIfNothingOfWeightDiffers(t *testing.T) {
+func TestAWorkloadFromALaggingCacheIsStampedIfNoJudgedFieldDiffers(t *testing.T) {
 	const stamp = "2026-08-06T12:00:00.123456789Z"
 	for name, tc := range map[string]struct {
 		change func(*appsv1.Deployment)

@@ -29,7 +29,7 @@ func (i *Inspection) Stragglers(ctx context.Context, present *rollout.Revision) 
 	return &found, nil
 }
 
-// down tells which of the nodes are not ready, or why that cannot be seen.
+// down reports which of the nodes are not ready. If KICK may not read nodes, unseen says why.
 func (i *Inspection) down(ctx context.Context, names []string) (down map[string]bool, unseen string, err error) {
 	down = map[string]bool{}
 	for _, name := range names {
@@ -46,7 +46,7 @@ func (i *Inspection) down(ctx context.Context, names []string) (down map[string]
 	return down, "", nil
 }
 
-// isDown tells whether a node is not ready, or gone.
+// isDown reports whether a node is not ready, or gone.
 func (i *Inspection) isDown(ctx context.Context, name string) (bool, error) {
 	node := &corev1.Node{}
 	err := i.live.Get(ctx, types.NamespacedName{Name: name}, node)

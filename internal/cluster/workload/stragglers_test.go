@@ -19,7 +19,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-func TestNodesAreLookedAtWhereTheyMayBe(t *testing.T) {
+func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 	labels := map[string]string{"app": "log"}
 	set := &appsv1.DaemonSet{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "log", UID: "log"},

@@ -37,7 +37,7 @@ type Workload struct {
 	Key    Key
 	object client.Object
 	kind   *kind
-	// cached is true for one from the cache: it lacks what Slim drops, and the API server may have a newer one.
+	// cached is true for a workload from the cache. Such a workload is slimmed and may be outdated.
 	cached bool
 }
 
@@ -67,7 +67,7 @@ func (w *Workload) Version() string { return w.object.GetResourceVersion() }
 // Labels of the workload itself.
 func (w *Workload) Labels() labels.Set { return w.object.GetLabels() }
 
-// PodSpec is that of the Pod template.
+// PodSpec returns the spec of the Pod template.
 func (w *Workload) PodSpec() *corev1.PodSpec { return &w.template().Spec }
 
 // References are the sources that the Pod template consumes.
@@ -83,8 +83,7 @@ func (w *Workload) Reference(source deps.Source) (deps.Reference, bool) {
 	return deps.Reference{}, false
 }
 
-// Writes lists who wrote the workload itself, KICK left aside, as far as the API server tells: each field manager with its last write.
-// A workload from the cache does not know.
+// Writes lists the last write of each field manager other than KICK. It is empty for a cached workload.
 func (w *Workload) Writes() []rollout.Write {
 	var writes []rollout.Write
 	for _, entry := range w.object.GetManagedFields() {
@@ -108,10 +107,10 @@ func (w *Workload) TemplateAnnotations() map[string]string { return w.template()
 // Rollout is the state of the present rollout.
 func (w *Workload) Rollout() rollout.State { return w.kind.state(w.object) }
 
-// Unseen tells whether the controller of the workload has yet to see its present spec.
+// Unseen reports whether the controller of the workload has yet to see its present spec.
 func (w *Workload) Unseen() bool { return w.kind.observed(w.object) < w.Generation() }
 
-// Template tells the Pod template from any other one of this workload.
+// Template identifies the current Pod template of this workload.
 func (w *Workload) Template() string { return string(w.UID()) + "/" + rollout.Digest(w.template()) }
 
 // TargetRef is the reference that a KickRequest holds to the workload.
@@ -119,7 +118,7 @@ func (w *Workload) TargetRef() v1alpha1.TargetRef {
 	return v1alpha1.TargetRef{APIVersion: apiVersion, Kind: w.Key.Kind, Name: w.Key.Name, UID: w.UID()}
 }
 
-// OwnerReference makes an object go with the workload.
+// OwnerReference makes the garbage collector delete an object with the workload.
 func (w *Workload) OwnerReference() metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: apiVersion, Kind: string(w.Key.Kind), Name: w.Key.Name, UID: w.UID()}
 }

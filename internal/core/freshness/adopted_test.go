@@ -10,9 +10,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// Who deletes a workload with --cascade=orphan and makes it anew, which is how the volumes of a StatefulSet are made bigger, leaves its
-// Pods and revisions to the new one: they are older than it, and may carry old content.
-func TestAWorkloadMadeAnewMayHaveTakenOverOlderPods(t *testing.T) {
+// Users enlarge the volumes of a StatefulSet by deleting it with --cascade=orphan and recreating it. The new workload adopts
+// older Pods and revisions, which may carry old content.
+func TestARecreatedWorkloadMayHaveAdoptedOlderPods(t *testing.T) {
 	changes := freshness.Changes{db: at(50)}
 	adopted := func(e *freshness.Evidence) { e.CreatedAt, e.NoneOlder = at(100), time.Time{} } // Its revision is of 10 s, its Pod of 20 s.
 	want := freshness.Verdict{Outcome: freshness.Stale, Stale: changes}
@@ -37,7 +37,7 @@ func TestAWorkloadMadeAnewMayHaveTakenOverOlderPods(t *testing.T) {
 	}
 }
 
-// Who deletes a ReplicaSet with --cascade=orphan, or a ControllerRevision, has it made anew around its Pods.
+// The controller recreates a deleted ControllerRevision, or an orphaning ReplicaSet, around the existing Pods.
 func TestARevisionThatIsYoungerThanItsPodsProvesNothing(t *testing.T) {
 	old := freshness.Pod{StartedAt: at(1), References: references, Containers: []freshness.Container{{Name: "app", StartedAt: at(1)}}}
 	unread := func(e *freshness.Evidence) { e.PodsRead = false }

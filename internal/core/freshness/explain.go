@@ -6,7 +6,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/deps"
 )
 
-// Proof says by what a change is known to be carried.
+// Proof names the evidence that the Pods carry a change.
 type Proof string
 
 // The proofs, cheapest first, as Judge takes them.
@@ -15,7 +15,7 @@ const (
 	Unproven Proof = "Unproven"
 	// ByStamp: the template carries a stamp that KICK issued after it had seen the change.
 	ByStamp Proof = "Stamp"
-	// ByAge: no Pod is older than the workload, and that is no older than the change.
+	// ByAge: no Pod is older than the workload, and the workload is no older than the change.
 	ByAge Proof = "Age"
 	// ByRevision: the revision that all Pods have is no older than the change.
 	ByRevision Proof = "Revision"
@@ -28,10 +28,10 @@ type Line struct {
 	deps.Source
 	ChangedAt time.Time
 	Proof     Proof
-	// Bound is the instant up to which the proof proves changes to be carried, zero where it is none of one instant.
+	// Bound is the instant up to which the proof covers changes. It is zero for a proof without a single instant.
 	Bound time.Time
-	// Readings are the runs of the containers that read the source, where Pods were looked at for it. Pods that are shutting down are left
-	// out: Lingering tells of them.
+	// Readings are the runs of the containers that read the source, if the proof needed the Pods. Terminating Pods are left
+	// out; Lingering lists them.
 	Readings []Reading
 }
 
@@ -40,16 +40,15 @@ type Reading struct {
 	Pod, Container string
 	Channel        deps.Channel
 	StartedAt      time.Time
-	// Bound is the instant as of which it provably has read the source: its start, or before that where the volume may
-	// have lagged behind.
+	// Bound is the instant up to which the container provably has the content: its start, or earlier if the volume may have lagged.
 	Bound time.Time
-	// Carries tells whether that is no earlier than the change.
+	// Carries is true if Bound is no earlier than the change.
 	Carries bool
 }
 
-// Explain gives the evidence about each change, newest first. It takes revision and Pods as they are: what was not read
-// proves nothing, and what the template proves is true of all Pods only if they all have it. With all evidence at hand, exactly the changes
-// are Unproven that some Pod does not provably carry.
+// Explain gives the evidence for each change, newest first. It asks for no more evidence, so an unread revision or Pod list
+// proves nothing. A proof by the template counts only if all Pods have that template. With complete evidence, a change is
+// Unproven exactly if some Pod does not provably carry it.
 func Explain(changes Changes, evidence Evidence) []Line {
 	lines := make([]Line, 0, len(changes))
 	for _, source := range changes.Newest() {

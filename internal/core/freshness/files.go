@@ -6,11 +6,12 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// volumeLag is how long the files of a volume may trail their source while the kubelet has time for the Pod. It brings them up to date
-// whenever it looks after the Pod: once a minute, with jitter, on top of the delay of its own cache. While it pulls an image for the Pod it
-// does not, for however long that takes.
+// volumeLag is how long the files of a volume may lag behind their source. The kubelet refreshes them once a minute, plus
+// jitter and the delay of its cache. It does not refresh them at all while it pulls an image for the Pod.
 const volumeLag = 2 * time.Minute
 
 // run is the last run of a container, by the clock of the API server.
@@ -18,17 +19,17 @@ type run struct {
 	name string
 	// began and ended bound the run.
 	began, ended time.Time
-	// formerBegan and formerEnded bound the run before, as far as that is on record.
+	// formerBegan and formerEnded bound the previous run, if the status has it.
 	formerBegan, formerEnded time.Time
 	restarts                 int32
 	running                  bool
-	// pullsAgain is true where an image may be pulled before every run, and not only before the first.
+	// pullsAgain is true if an image may be pulled before every run, and not only before the first.
 	pullsAgain bool
 	// initial is true for an init container that has to end before the next one begins.
 	initial bool
 }
 
-// runsOf lists the last runs of all containers of a Pod. One that has not begun yet has neither beginning nor end.
+// runsOf lists the last runs of all containers of a Pod. A container that has not started has zero times.
 func runsOf(pod *corev1.Pod) []run {
 	var runs []run
 	for i := range pod.Status.InitContainerStatuses {
@@ -65,36 +66,32 @@ func runOf(pod *corev1.Pod, containers []corev1.Container, status *corev1.Contai
 	return r, container
 }
 
-// firstOf is the earliest beginning on record, zero for none. The volumes had been written by then.
+// firstOf returns the earliest known start, zero for none. The kubelet had written the volumes by then.
 func firstOf(runs []run) time.Time {
 	var first time.Time
 	for _, r := range runs {
-		for _, began := range []time.Time{r.formerBegan, r.began} {
-			if !began.IsZero() && (first.IsZero() || began.Before(first)) {
-				first = began
-			}
-		}
+		first = instant.Earliest(first, instant.Earliest(r.formerBegan, r.began))
 	}
 	return first
 }
 
-// filesOf is the latest instant as of which the files that a run found were provably up to date, zero if there is no other proof than that
-// the Pod had been taken up.
+// filesOf returns the latest instant at which the files of a run were provably up to date. It is zero if the start of the
+// Pod is the only proof.
 func filesOf(found run, runs []run) time.Time {
 	asOf := found.refreshedSinceFormer(runs)
 	for _, r := range runs {
 		if r.initial && r.name != found.name && r.over() && !r.ended.After(found.began) {
-			asOf = later(asOf, r.refreshed())
+			asOf = instant.Latest(asOf, r.refreshed())
 		}
 	}
 	return asOf
 }
 
-// over tells whether the run has ended.
+// over reports whether the run has ended.
 func (r run) over() bool { return !r.running && !r.began.IsZero() }
 
-// refreshed is when the files were brought up to date at the latest while an init container ran, zero if it ran too briefly. Nothing is
-// pulled meanwhile, since the next container waits for its end.
+// refreshed returns up to when the kubelet provably refreshed the files while an init container ran, zero if the run was too
+// short. No image is pulled meanwhile, because the next container waits for this one.
 func (r run) refreshed() time.Time {
 	if last := r.ended.Add(-volumeLag); !last.Before(r.began) {
 		return last
@@ -102,8 +99,8 @@ func (r run) refreshed() time.Time {
 	return time.Time{}
 }
 
-// refreshedSinceFormer is when the files were brought up to date at the latest before a container was started again in its Pod. It is the
-// zero time for a first run, and where an image may have been pulled in that time.
+// refreshedSinceFormer returns up to when the kubelet provably refreshed the files before a container restarted. It is zero
+// for a first run, and if an image pull may have blocked the refresh.
 func (r run) refreshedSinceFormer(runs []run) time.Time {
 	if r.restarts == 0 {
 		return time.Time{}

@@ -40,7 +40,7 @@ func (p mounting) runs(name string, since float64) mounting {
 	return p
 }
 
-// again adds that of one that was started again after its former run.
+// again adds the status of a restarted container.
 func (p mounting) again(name string, restarts int32, from, to, since float64) mounting {
 	p.runs(name, since)
 	last := &p.Status.ContainerStatuses[len(p.Status.ContainerStatuses)-1]
@@ -102,7 +102,7 @@ func (p mounting) forgetful() mounting {
 	return p
 }
 
-// A Pod waits for the volumes that it needs. Whoever installs a workload before its Secret does not want it to be restarted.
+// A Pod waits for its required volumes. A workload that was installed before its Secret therefore needs no restart.
 func TestAPodHasWaitedForTheSourceThatAppearedAfterIt(t *testing.T) {
 	optional := func(p mounting) mounting {
 		yes := true
@@ -134,8 +134,8 @@ func TestAPodHasWaitedForTheSourceThatAppearedAfterIt(t *testing.T) {
 	}
 }
 
-// The start of a Pod has whole seconds. While a restart is open about a change, the order of writes tells more; later nothing does.
-func TestAChangeInTheSecondInWhichAPodWasTakenUp(t *testing.T) {
+// The start of a Pod has whole seconds. The order of writes is more exact, but is known only while the restart is open.
+func TestAChangeInTheSecondOfAPodsStart(t *testing.T) {
 	taken, _ := freshness.PodOf(mountingPod().runs("app", 2).Pod)
 	changes := freshness.Changes{cfg: at(0.4)}
 	for name, tc := range map[string]struct {

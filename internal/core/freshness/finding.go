@@ -1,16 +1,16 @@
 package freshness
 
-// Finding is what a judgement has found out about the Pods of a workload, for the next one to begin with. It holds while the workload does
-// not move, as its status does whenever Pods come, go, or get ready.
+// Finding is the result of judging the Pods, kept for the next judgement. It is valid until the workload changes. The status
+// of a workload changes whenever Pods are created, deleted or become ready.
 type Finding struct {
 	// Asked are the changes that were judged.
 	Asked Changes
-	// Lacked are those of them that some Pod does not provably carry.
+	// Lacked are the judged changes that some Pod does not provably carry.
 	Lacked Changes
 }
 
-// lacked returns which of the changes are still lacked, none if the finding does not tell about each of them. What has changed once more
-// since is lacked all the more.
+// lacked returns the changes that Pods still lack, or nil unless the finding answers for every change. A Pod that lacks a
+// change also lacks all later changes of that source.
 func (f Finding) lacked(changes Changes) Changes {
 	lacked := Changes{}
 	for source, at := range changes {
@@ -26,8 +26,7 @@ func (f Finding) lacked(changes Changes) Changes {
 	return lacked
 }
 
-// JudgePods judges by the Pods themselves, whatever their template proves: Pods of older ones may run beside, as if they were replaced by
-// hand.
+// JudgePods judges the Pods and ignores the proofs of the template, because Pods of older templates may still run.
 func JudgePods(changes Changes, evidence Evidence) Verdict {
 	evidence.Carried, evidence.Rollout.Manual = Coverage{}, true
 	return Judge(changes, evidence)

@@ -1,10 +1,7 @@
-// Package freshness decides whether the running Pods of a workload provably carry the last change of every source in
-// scope: Λ(w), σ(w) and stale(w), §6 of the model.
+// Package freshness decides whether the running Pods of a workload provably carry the last change of every source in scope.
 //
-// The model gives one start time σ per workload. This package asks each source against the containers that read
-// it, which is the same comparison made finer: what only one container reads cannot make another one stale. Each
-// rule below yields a bound that is true whatever the clocks say, and a change at the very instant of a bound counts
-// as carried (the comparison is strict).
+// It compares each source with the containers that read it, so a source cannot make any other container stale. Each rule
+// yields a bound that holds even if clocks disagree. A change exactly at a bound counts as carried.
 package freshness
 
 import (
@@ -14,19 +11,18 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// Changes holds the time of the last relevant change of each source: Ω restricted to D(w).
+// Changes holds the time of the last relevant change of each source in scope.
 type Changes map[deps.Source]time.Time
 
-// Latest is Λ(w), the zero time for no change at all.
+// Latest returns the time of the latest change, zero for none.
 func (c Changes) Latest() time.Time {
 	var latest time.Time
 	for _, at := range c {
-		if at.After(latest) {
-			latest = at
-		}
+		latest = instant.Latest(latest, at)
 	}
 	return latest
 }
@@ -38,10 +34,8 @@ func (c Changes) Without(coverage Coverage) Changes {
 
 // And returns these changes and others, each source at the later of its times.
 func (c Changes) And(others Changes) Changes {
-	all := maps.Clone(c)
-	if all == nil {
-		all = Changes{}
-	}
+	all := Changes{}
+	maps.Copy(all, c)
 	for source, at := range others {
 		if at.After(all[source]) {
 			all[source] = at
@@ -67,14 +61,7 @@ func (c Changes) filter(keep func(deps.Source, time.Time) bool) Changes {
 
 // Newest returns the sources from the newest change to the oldest, ties in the order of sources.
 func (c Changes) Newest() []deps.Source {
-	sources := make([]deps.Source, 0, len(c))
-	for source := range c {
-		sources = append(sources, source)
-	}
-	slices.SortFunc(sources, func(a, b deps.Source) int {
-		return cmp.Or(c[b].Compare(c[a]), a.Compare(b))
-	})
-	return sources
+	return slices.SortedFunc(maps.Keys(c), func(a, b deps.Source) int { return cmp.Or(c[b].Compare(c[a]), a.Compare(b)) })
 }
 
 // Coverage is a set of changes that some Pods are known to carry, with all older changes of the same sources.
@@ -97,16 +84,16 @@ func (c Coverage) covers(source deps.Source, at time.Time) bool {
 type Evidence struct {
 	// CreatedAt is when the workload object was created.
 	CreatedAt time.Time
-	// NoneOlder is an instant before which none of the Pods was created: that of the workload, unless it may have taken them over from
-	// a former one of its name (kubectl delete --cascade=orphan). It is the zero time where that is not known.
+	// NoneOlder is a lower bound for the creation of all Pods, zero if unknown. It is the creation of the workload, unless
+	// the workload may have adopted older Pods (kubectl delete --cascade=orphan).
 	NoneOlder time.Time
 	// Rollout is the state of the present rollout.
 	Rollout rollout.State
-	// Appeared holds the changes by which sources came to be: nothing is on record of any content before. A Pod that needs such a source
+	// Appeared holds the changes that created a source with no earlier content on record. A Pod that requires such a source
 	// has waited for it.
 	Appeared Changes
-	// Settled is true where no restart is open about the changes, since what came while KICK looked was judged then. Nothing is left that
-	// tells the order of what happened in one second: a change in that in which a Pod was taken up counts as carried.
+	// Settled is true if no restart is open for the changes, because KICK judged them when they came. The order within a
+	// second is no longer known, so a change in the second of a Pod's start counts as carried.
 	Settled bool
 	// Carried are the changes that the present template's stamp is known to cover. It is set only when KICK issued the
 	// stamp that the template carries: any other stamp proves nothing.
@@ -120,20 +107,19 @@ type Evidence struct {
 	// Preceding are the changes that were written before the present revision was made, as far as the order of writes is known. Dates do
 	// not tell the order within a second.
 	Preceding Changes
-	// Waited is true where a restart has been held back for long enough that somebody may have deleted the revision meanwhile: it is then
-	// made anew around its Pods (kubectl delete replicaset --cascade=orphan).
+	// Waited is true if the restart has waited long enough for somebody to delete the revision. Its controller then
+	// recreates the revision around the old Pods (kubectl delete replicaset --cascade=orphan).
 	Waited bool
-	// RunsSince is an instant at which all containers of some Pod of the present template were running, and none of which has been
-	// started since, as far as the workload shows. It is the zero time where that is not known.
+	// RunsSince is an instant since which some Pod of the current template has run without a container restart, as far as
+	// the workload's status shows. It is zero if unknown.
 	RunsSince time.Time
-	// Pods are the Pods of the workload, with those that are shutting down. These need no restart, so no verdict is about them.
+	// Pods are the Pods of the workload, including terminating Pods. These need no restart and affect no verdict.
 	Pods []Pod
 	// PodsRead is true once Pods have been listed.
 	PodsRead bool
-	// Earlier is what was found out at the last look at the Pods, if the workload has not moved since.
+	// Earlier is the previous finding, if the workload has not changed since.
 	Earlier Finding
-	// PodsLate is true where the list may be a moment behind: that a Pod is stale can be told by it, that all are fresh can
-	// not.
+	// PodsLate is true if the list may lag a moment. Such a list can prove that a Pod is stale, but not that all are fresh.
 	PodsLate bool
 }
 
@@ -153,7 +139,7 @@ type Verdict struct {
 	Outcome Outcome
 	// Stale are the changes that some running container does not provably carry.
 	Stale Changes
-	// Recalled is true where that was found out earlier. It is reason enough to wait, and not to restart anything.
+	// Recalled is true if the verdict comes from an earlier finding. That is enough to keep waiting, but not to restart.
 	Recalled bool
 }
 
@@ -168,7 +154,7 @@ func Judge(changes Changes, evidence Evidence) Verdict {
 		if !evidence.RevisionRead && !evidence.predates(open) {
 			return Verdict{Outcome: NeedsRevision}
 		}
-		// Where it may have been made anew around older Pods, it is believed only beside them.
+		// A revision that may have been recreated around older Pods counts only after the Pods were read.
 		if rest := open.filter(evidence.hasNotRevised); len(rest) > 0 || evidence.PodsRead || !evidence.Waited {
 			open = rest
 		}
@@ -198,8 +184,8 @@ func Judge(changes Changes, evidence Evidence) Verdict {
 	}
 }
 
-// JudgeTemplate compares the changes with the present template instead of the running Pods: the question for a
-// rollout that is stuck, where only a change newer than the template is a reason to roll another one.
+// JudgeTemplate compares the changes with the current template instead of the running Pods. It serves a stuck rollout, which
+// only a change newer than the template may replace.
 func JudgeTemplate(changes Changes, evidence Evidence) Verdict {
 	open := changes.Without(evidence.Carried).After(evidence.NoneOlder)
 	if len(open) == 0 {
@@ -214,8 +200,8 @@ func JudgeTemplate(changes Changes, evidence Evidence) Verdict {
 	return Verdict{Outcome: Stale, Stale: open}
 }
 
-// Awaited returns the changes that a container reads which is down in some Pod: it has yet to start, or to start again. Whether it has read
-// them in an earlier run is not known.
+// Awaited returns the changes of sources whose reading container is not running in some Pod. It is unknown whether an
+// earlier run of that container has read them.
 func Awaited(changes Changes, pods []Pod) Changes {
 	return changes.filter(func(source deps.Source, _ time.Time) bool {
 		return slices.ContainsFunc(pods, func(pod Pod) bool {
@@ -226,8 +212,7 @@ func Awaited(changes Changes, pods []Pod) Changes {
 	})
 }
 
-// Lingering returns the Pods that are shutting down and may still run without one of the changes. Until they are gone, nobody can say that
-// a change is carried everywhere, and what the old content gave access to is in use.
+// Lingering returns the terminating Pods that may lack one of the changes. Until they are gone, old credentials may still be in use.
 func Lingering(changes Changes, pods []Pod) []Pod {
 	var lingering []Pod
 	for _, pod := range pods {
@@ -239,18 +224,17 @@ func Lingering(changes Changes, pods []Pod) []Pod {
 	return lingering
 }
 
-// ranBefore tells whether some Pod is known to have run before each of the changes. Where Pods of an older template run, it may be one
-// that reads none of the sources.
+// ranBefore reports whether some Pod provably ran before each of the changes. With mixed templates that proves nothing,
+// because that Pod may read none of the sources.
 func (e Evidence) ranBefore(changes Changes) bool {
-	mixed := e.Rollout.Partial || e.Rollout.Manual
-	return !mixed && !e.RunsSince.IsZero() && len(changes.After(e.RunsSince)) == len(changes)
+	return e.allOfRevision() && !e.RunsSince.IsZero() && len(changes.After(e.RunsSince)) == len(changes)
 }
 
-// change is a change of a source, with what is known of it beside its date.
+// change is one change of a source, with the evidence that concerns it.
 type change struct {
 	source deps.Source
 	at     time.Time
-	// appeared and settled are told by Evidence.Appeared and Evidence.Settled.
+	// appeared and settled come from Evidence.Appeared and Evidence.Settled.
 	appeared, settled bool
 }
 
@@ -258,7 +242,7 @@ func (e Evidence) change(source deps.Source, at time.Time) change {
 	return change{source: source, at: at, appeared: at.Equal(e.Appeared[source]), settled: e.Settled}
 }
 
-// anyLacks tells whether in some Pod that stays a container may have read the source before the change, and not since.
+// anyLacks reports whether some Pod that is not terminating may lack the change.
 func anyLacks(pods []Pod, change change) bool {
 	return slices.ContainsFunc(pods, func(pod Pod) bool { return !pod.leaves() && pod.lacks(change) })
 }

@@ -58,7 +58,7 @@ func TestAPodThatShutsDownLingersWhileItMayLackAChange(t *testing.T) {
 	}
 }
 
-func TestPodOfAPodThatShutsDownTellsWhenItsGraceEnds(t *testing.T) {
+func TestPodOfATerminatingPodHasTheEndOfItsGrace(t *testing.T) {
 	end := metav1.NewTime(at(60))
 	got, runs := freshness.PodOf(&corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: "web-1-a", DeletionTimestamp: &end, DeletionGracePeriodSeconds: new(int64(30))},

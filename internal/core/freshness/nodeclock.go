@@ -4,11 +4,12 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// started dates the start of something in a Pod, which the kubelet dates by the clock of its node, so that the date is
-// true by the clock of the API server: nothing in a Pod has started before the Pod was created. Where the node's clock is
-// known to be ahead, that is all that is known.
+// started turns a start time from the kubelet into a bound that holds on the API server's clock. Nothing starts before its
+// Pod is created. If the node's clock is ahead, the creation is the only safe bound.
 func started(pod *corev1.Pod, kubelets time.Time) time.Time {
 	created := pod.CreationTimestamp.Time
 	if kubelets.Before(created) || clockIsAhead(pod) {
@@ -17,8 +18,8 @@ func started(pod *corev1.Pod, kubelets time.Time) time.Time {
 	return kubelets
 }
 
-// clockIsAhead tells whether the clock of the Pod's node is shown to be ahead of the API server's: the status speaks of an
-// instant that was still to come when it was last written. Both are in whole seconds, cut off, so equal ones show nothing.
+// clockIsAhead reports whether the Pod's status holds a time later than its own last write. That proves that the node's
+// clock is ahead of the API server's. Both times are whole seconds, so equal times prove nothing.
 func clockIsAhead(pod *corev1.Pod) bool {
 	written := statusWritten(pod)
 	return !written.IsZero() && newestInStatus(&pod.Status).After(written)
@@ -30,7 +31,7 @@ func statusWritten(pod *corev1.Pod) time.Time {
 	for i := range pod.ManagedFields {
 		entry := &pod.ManagedFields[i]
 		if entry.Subresource == "status" && entry.Time != nil {
-			last = later(last, entry.Time.Time)
+			last = instant.Latest(last, entry.Time.Time)
 		}
 	}
 	return last
@@ -42,13 +43,13 @@ func newestInStatus(status *corev1.PodStatus) time.Time {
 	for i := range status.Conditions {
 		switch status.Conditions[i].Type {
 		case corev1.PodReady, corev1.ContainersReady, corev1.PodInitialized, corev1.PodReadyToStartContainers:
-			newest = later(newest, status.Conditions[i].LastTransitionTime.Time)
-		default: // These are dated by others.
+			newest = instant.Latest(newest, status.Conditions[i].LastTransitionTime.Time)
+		default: // The kubelet does not date the other conditions.
 		}
 	}
 	for _, statuses := range [][]corev1.ContainerStatus{status.InitContainerStatuses, status.ContainerStatuses} {
 		for i := range statuses {
-			newest = later(newest, newestIn(&statuses[i].State))
+			newest = instant.Latest(newest, newestIn(&statuses[i].State))
 		}
 	}
 	return newest
@@ -59,15 +60,8 @@ func newestIn(state *corev1.ContainerState) time.Time {
 	case state.Running != nil:
 		return state.Running.StartedAt.Time
 	case state.Terminated != nil:
-		return later(state.Terminated.StartedAt.Time, state.Terminated.FinishedAt.Time)
+		return instant.Latest(state.Terminated.StartedAt.Time, state.Terminated.FinishedAt.Time)
 	default:
 		return time.Time{}
 	}
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

@@ -9,25 +9,25 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
 // Pod is the evidence of one Pod that runs, or is going to.
 type Pod struct {
 	Name string
-	// LeavesBy is when the grace of a Pod that is shutting down ends, by the clock of the API server. Until it is gone, which takes longer
-	// where its node does not answer, it runs with what it has read. It is the zero time for a Pod that stays.
+	// LeavesBy is the end of a terminating Pod's grace period on the API server's clock, and zero for other Pods. The Pod
+	// keeps its old content until it is gone, which takes longer if its node does not answer.
 	LeavesBy time.Time
 	// LeavesSince is when it began to shut down.
 	LeavesSince time.Time
-	// StartedAt is when the kubelet took the Pod up, or when the Pod was created where the kubelet's clock cannot be right. The volumes
-	// were written after it.
+	// StartedAt is when the kubelet accepted the Pod, or the Pod's creation if the kubelet's clock is wrong. The volumes
+	// were written later.
 	StartedAt time.Time
 	// FirstRun is the earliest start of a container that is on record. The volumes were written before it.
 	FirstRun time.Time
-	// Containers are those that have read their sources.
+	// Containers lists the containers that have read their sources.
 	Containers []Container
-	// References are the sources that the Pod itself consumes. Those of the present template would not do: a Pod of an
-	// older one stays where the strategy is OnDelete or a partition keeps it.
+	// References come from the Pod's own spec, because OnDelete or a partition may keep a Pod of an older template.
 	References []deps.Reference
 }
 
@@ -36,13 +36,12 @@ type Container struct {
 	Name string
 	// StartedAt is the start of the run, or the creation of the Pod where the kubelet's clock cannot be right.
 	StartedAt time.Time
-	// FilesAsOf is an instant as of which the files of its volumes were up to date when it started. It is the zero time where nothing more
-	// is known of them than that the Pod had been taken up.
+	// FilesAsOf is an instant up to which the container's files had all changes when it started. It is zero if the start of
+	// the Pod is the only proof.
 	FilesAsOf time.Time
 }
 
-// PodOf extracts the evidence of a Pod. It reports false for a Pod that runs nothing and will not: one that is finished, or shuts down
-// and has no running container left.
+// PodOf extracts the evidence of a Pod. It returns false for a Pod that has finished, or is terminating and has no running container.
 func PodOf(pod *corev1.Pod) (Pod, bool) {
 	if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 		return Pod{}, false
@@ -61,8 +60,8 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 	runs := runsOf(pod)
 	evidence.FirstRun = firstOf(runs)
 	for _, r := range runs {
-		// What a finished init container has read lives on in what it has left to the others. Any other one that has ended, or waits, reads
-		// its sources when it starts again.
+		// A finished init container counts, because the others use its output. Any other container that is not running reads
+		// its sources again at its next start.
 		if r.running || r.initial && r.over() {
 			evidence.Containers = append(evidence.Containers, Container{Name: r.name, StartedAt: r.began, FilesAsOf: filesOf(r, runs)})
 		}
@@ -75,10 +74,10 @@ func runsContainers(status *corev1.PodStatus) bool {
 	return slices.ContainsFunc(status.InitContainerStatuses, running) || slices.ContainsFunc(status.ContainerStatuses, running)
 }
 
-// leaves tells whether the Pod is shutting down. A restart does nothing for it.
+// leaves reports whether the Pod is shutting down. A restart does nothing for it.
 func (p *Pod) leaves() bool { return !p.LeavesBy.IsZero() }
 
-// lacks tells whether some container may have read the source before the change, and not since.
+// lacks reports whether some container may have read the source before the change, and not since.
 func (p *Pod) lacks(change change) bool {
 	return slices.ContainsFunc(p.readersOf(change.source), func(reader deps.Reader) bool {
 		return slices.ContainsFunc(p.readBy(reader), func(container Container) bool {
@@ -89,7 +88,7 @@ func (p *Pod) lacks(change change) bool {
 
 func (p *Pod) readersOf(source deps.Source) []deps.Reader {
 	if source.Kind == v1alpha1.Manual {
-		return []deps.Reader{{}} // What a person asks for, every container takes up at its start.
+		return []deps.Reader{{}} // A manual restart counts as a source that every container reads at its start.
 	}
 	for i := range p.References {
 		if p.References[i].Source == source {
@@ -110,19 +109,19 @@ func (p *Pod) readBy(reader deps.Reader) []Container {
 	return runs
 }
 
-// bound is the latest instant as of which a container provably has read the source of a change. It reads its environment when it starts.
-// Its files were written after the Pod had been taken up, and maybe not since.
+// bound returns the latest instant up to which a container provably has the content of a source. It reads its environment at
+// its start. Its files were written after the start of the Pod, and perhaps never refreshed.
 func (p *Pod) bound(container Container, reader deps.Reader, change change) time.Time {
 	if reader.Channel == deps.Environment || reader.Container == "" {
 		return container.StartedAt
 	}
-	files := later(p.StartedAt, container.FilesAsOf)
+	files := instant.Latest(p.StartedAt, container.FilesAsOf)
 	if change.settled {
-		files = later(files, p.StartedAt.Add(time.Second-time.Microsecond))
+		files = instant.Latest(files, p.StartedAt.Add(time.Second-time.Microsecond))
 	}
-	// The kubelet does not write the volumes of a Pod before all exists that they need.
+	// The kubelet writes a volume only once its required sources exist.
 	if change.appeared && reader.Channel == deps.Volume && !change.at.After(p.FirstRun) {
-		files = later(files, change.at)
+		files = instant.Latest(files, change.at)
 	}
 	return files
 }

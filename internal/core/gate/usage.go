@@ -33,13 +33,10 @@ func (u *Usage) Total() int { return u.total }
 // Of counts the restarting workloads of a namespace.
 func (u *Usage) Of(namespace string) int { return u.namespaces[namespace] }
 
-// OfPolicy counts the restarting workloads of a policy.
-func (u *Usage) OfPolicy(namespace, name string) int { return u.policies[policyName{namespace, name}] }
-
 // Reached names a policy of the scope that permits no further restart, empty for none.
 func (u *Usage) Reached(namespace string, scope policy.Scope) string {
 	for _, p := range scope.Policies {
-		if p.MaxConcurrent > 0 && u.OfPolicy(namespace, p.Name) >= p.MaxConcurrent {
+		if p.MaxConcurrent > 0 && u.policies[policyName{namespace, p.Name}] >= p.MaxConcurrent {
 			return p.Name
 		}
 	}

@@ -95,7 +95,7 @@ func TestARequestWaitsTooLongFromTheThresholdOn(t *testing.T) {
 func TestADeliveredEventIsNotSentAgain(t *testing.T) {
 	end, failure := *End(request(v1alpha1.PhaseSucceeded, "R")), *End(request(v1alpha1.PhaseFailed, "R"))
 	record, news := Record{}.Defer(end)
-	if !news || len(record.Pending) != 1 || !record.Untold(end) {
+	if !news || len(record.Pending) != 1 || !record.Unsent(end) {
 		t.Fatalf("%v %+v", news, record)
 	}
 	if _, news := record.Defer(end); news {
@@ -103,7 +103,7 @@ func TestADeliveredEventIsNotSentAgain(t *testing.T) {
 	}
 	record, _ = record.Defer(failure)
 	record = record.Settle(end)
-	if record.Untold(end) || !record.Untold(failure) || len(record.Pending) != 1 || record.Pending[0].ID != failure.ID {
+	if record.Unsent(end) || !record.Unsent(failure) || len(record.Pending) != 1 || record.Pending[0].ID != failure.ID {
 		t.Errorf("%+v", record)
 	}
 	text, err := record.Settle(failure).Text()
@@ -113,10 +113,10 @@ func TestADeliveredEventIsNotSentAgain(t *testing.T) {
 	stored := request(v1alpha1.PhaseSucceeded, "R")
 	stored.Annotations = map[string]string{"notification.kick.dev/ops": text}
 	read := RecordOf(stored, "ops")
-	if read.Untold(end) || read.Untold(failure) || len(read.Pending) != 0 {
+	if read.Unsent(end) || read.Unsent(failure) || len(read.Pending) != 0 {
 		t.Errorf("%+v from %s", read, text)
 	}
-	if other := RecordOf(stored, "others"); !other.Untold(end) {
+	if other := RecordOf(stored, "others"); !other.Unsent(end) {
 		t.Error("what one notification has told, another has not")
 	}
 }
@@ -138,7 +138,7 @@ func TestADeferredEventIsReadBackAsItWas(t *testing.T) {
 func TestARecordThatCannotBeReadCountsAsEmpty(t *testing.T) {
 	stored := request(v1alpha1.PhaseSucceeded, "R")
 	stored.Annotations = map[string]string{"notification.kick.dev/ops": `{"told":[`}
-	if record := RecordOf(stored, "ops"); !record.Untold(*End(stored)) {
+	if record := RecordOf(stored, "ops"); !record.Unsent(*End(stored)) {
 		t.Errorf("%+v", record)
 	}
 }

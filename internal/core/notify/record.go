@@ -46,8 +46,8 @@ func (r Record) Text() (string, error) {
 	return string(text), nil
 }
 
-// Untold reports whether the event differs from the last settled event of its type.
-func (r Record) Untold(event Event) bool { return r.Told[event.Type] != event.ID }
+// Unsent reports whether the event differs from the last settled event of its type.
+func (r Record) Unsent(event Event) bool { return r.Told[event.Type] != event.ID }
 
 // Settle records that an event was delivered or given up.
 func (r Record) Settle(event Event) Record {

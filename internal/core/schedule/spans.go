@@ -105,30 +105,8 @@ func (s Schedule) Openings(from, to time.Time) (spans []Span, all bool) {
 	return spans, false
 }
 
-// Active lists when the window is active between two instants. It merges spans that touch.
-func (w Window) Active(from, to time.Time) []Span {
-	var spans []Span
-	start := w.nextStart(from.Add(-w.duration))
-	for range maxSpans {
-		if start.IsZero() || !start.Before(to) {
-			break
-		}
-		span := Span{From: instant.Latest(start, from), To: instant.Earliest(start.Add(w.duration), to)}
-		if last := len(spans) - 1; last >= 0 && !span.From.After(spans[last].To) {
-			spans[last].To = span.To
-		} else {
-			spans = append(spans, span)
-		}
-		start = w.nextStart(start)
-	}
-	return spans
-}
-
 // Windows of the schedule that parsed.
 func (s Schedule) Windows() []Window { return s.windows }
-
-// Kind says whether the window allows or denies.
-func (w Window) Kind() v1alpha1.WindowKind { return w.kind }
 
 // Zone is the time zone of the window.
 func (w Window) Zone() *time.Location { return w.zone }

@@ -54,7 +54,7 @@ func TestOpenings(t *testing.T) {
 	}
 }
 
-// Minute by minute, a schedule is open exactly in its openings, and a window active in its spans.
+// Minute by minute, a schedule is open exactly in its openings.
 func TestOpeningsAreWhenItIsOpen(t *testing.T) {
 	inside := func(spans []schedule.Span, at time.Time) bool {
 		for _, span := range spans {
@@ -87,16 +87,6 @@ func TestOpeningsAreWhenItIsOpen(t *testing.T) {
 		for at := from; at.Before(to); at = at.Add(5 * time.Minute) {
 			if got := inside(openings, at); got != s.Open(at) {
 				t.Fatalf("at %s: listed %v, open %v", at, got, s.Open(at))
-			}
-		}
-		for i, w := range s.Windows() {
-			raw[i].Kind = v1alpha1.WindowAllow
-			alone, _ := schedule.Parse(raw[i:i+1], nil)
-			active := w.Active(from, to)
-			for at := from; at.Before(to); at = at.Add(5 * time.Minute) {
-				if got := inside(active, at); got != alone.Open(at) {
-					t.Fatalf("window %d at %s: listed %v", i, at, got)
-				}
 			}
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	operators "k8s.io/apimachinery/pkg/selection"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
@@ -95,7 +96,7 @@ func (r *Reloader) sourceSelector() string {
 // tool still restarts a workload.
 func (p place) leaveOut(covered []verdict, said *gaps) []string {
 	var commands []string
-	for _, kind := range []v1alpha1.SourceKind{v1alpha1.ConfigMap, v1alpha1.Secret} {
+	for _, kind := range source.Kinds() {
 		if !slices.ContainsFunc(covered, func(v verdict) bool { return v.by == nil || v.by.watches(kind) }) {
 			kinds := strings.ToLower(string(kind)) + "s"
 			commands = append(commands, fmt.Sprintf("kubectl label %s --all -n %s %s=true", kinds, p.name, policy.IgnoreLabel))

@@ -21,14 +21,14 @@ import (
 	"github.com/kick-dev/kick/internal/testing/counters"
 )
 
-func TestEndsAreToldInOrderAndOnce(t *testing.T) {
+func TestEndsAreSentInOrderAndOnce(t *testing.T) {
 	s := newStory(t, ended("c", 3*time.Minute), ended("a", time.Minute), ended("b", 2*time.Minute), ended("before", -time.Second))
 	s.mustPass()
 	s.restart()
 	s.finish()
 	s.restart()
 	s.finish()
-	s.told("a", "b", "c")
+	s.expectSent("a", "b", "c")
 }
 
 func TestAFailureIsTriedAgainAfterAPauseAndHoldsTheOrder(t *testing.T) {
@@ -38,7 +38,7 @@ func TestAFailureIsTriedAgainAfterAPauseAndHoldsTheOrder(t *testing.T) {
 	s.mustPass()
 	s.mustPass()
 	s.mustPass()
-	s.told("a", "a", "a")
+	s.expectSent("a", "a", "a")
 	if waited := s.now.Sub(began); waited != 7*time.Second {
 		t.Errorf("it waited %s, want 1 s, 2 s, 4 s", waited)
 	}
@@ -47,16 +47,16 @@ func TestAFailureIsTriedAgainAfterAPauseAndHoldsTheOrder(t *testing.T) {
 	}
 	s.now = s.now.Add(-time.Second) // Woken by something else before the pause is over.
 	s.mustPass()
-	s.told("a", "a", "a")
+	s.expectSent("a", "a", "a")
 	s.answer(http.StatusOK)
 	s.finish()
-	s.told("a", "a", "a", "a", "b")
+	s.expectSent("a", "a", "a", "a", "b")
 	if ready := s.ready(); ready.Status != metav1.ConditionTrue {
 		t.Errorf("%+v", ready)
 	}
 }
 
-func TestWhatCouldNotBeToldOutlivesTheStatusAndTheManager(t *testing.T) {
+func TestUnsentMessagesOutliveTheStatusAndTheManager(t *testing.T) {
 	s := newStory(t, ended("a", time.Minute), ended("b", 2*time.Minute))
 	s.answer(http.StatusBadGateway)
 	s.mustPass()
@@ -73,26 +73,26 @@ func TestWhatCouldNotBeToldOutlivesTheStatusAndTheManager(t *testing.T) {
 	s.answer(http.StatusOK)
 	s.restart()
 	s.finish()
-	s.told("a", "a", "b")
+	s.expectSent("a", "a", "b")
 }
 
-func TestAnEndThatWasSeenIsToldThoughTheRequestIsOpenAgain(t *testing.T) {
+func TestAnEndIsSentEvenIfTheRequestHasReopened(t *testing.T) {
 	request := ended("a", time.Minute)
 	end := *notify.End(request)
 	request.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}
 	s := newStory(t, request)
-	s.reconciler.tellings.of(notificationName).see(request.UID, end)
+	s.reconciler.states.of(notificationName).rememberEnd(request.UID, end)
 	s.mustPass()
 	s.mustPass()
-	s.told("a")
+	s.expectSent("a")
 }
 
-// Many requests end together, and the watch tells of an end only after it was found on the request and told.
-func TestAnEndThatIsSeenAfterItWasToldIsNotToldAgain(t *testing.T) {
+// When many requests end together, the watch may report an end after its message was sent.
+func TestALateWatchEventDoesNotRepeatAMessage(t *testing.T) {
 	request := ended("a", time.Minute)
 	s := newStory(t, request)
 	s.mustPass()
-	s.reconciler.tellings.of(notificationName).see(request.UID, *notify.End(request))
+	s.reconciler.states.of(notificationName).rememberEnd(request.UID, *notify.End(request))
 	s.mustPass()
 	if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(request), request); err != nil {
 		t.Fatal(err)
@@ -103,11 +103,11 @@ func TestAnEndThatIsSeenAfterItWasToldIsNotToldAgain(t *testing.T) {
 	}
 	s.mustPass()
 	s.mustPass()
-	s.told("a", "a")
+	s.expectSent("a", "a")
 }
 
-// A request keeps four messages. A workload that is restarted more often while the receiver is away has more to tell.
-func TestWhatARequestHasNoRoomForCountsAsGivenUp(t *testing.T) {
+// A request keeps four messages. A workload may restart more often than that while the receiver is down.
+func TestMessagesBeyondTheLimitOfARequestAreGivenUp(t *testing.T) {
 	request := ended("a", 6*time.Minute)
 	s := newStory(t, request)
 	registry := prometheus.NewRegistry()
@@ -117,28 +117,28 @@ func TestWhatARequestHasNoRoomForCountsAsGivenUp(t *testing.T) {
 	}
 	s.reconciler.Metrics = registered
 	for minute := range 5 {
-		s.reconciler.tellings.of(notificationName).see(request.UID, *notify.End(ended("a", time.Duration(minute+1)*time.Minute)))
+		s.reconciler.states.of(notificationName).rememberEnd(request.UID, *notify.End(ended("a", time.Duration(minute+1)*time.Minute)))
 	}
 	s.answer(http.StatusBadGateway)
 	s.mustPass()
 	s.answer(http.StatusOK)
 	s.finish()
-	s.told("a", "a", "a", "a", "a")
+	s.expectSent("a", "a", "a", "a", "a")
 	got := counters.ByOutcome(t, registry, "kick_notifications_total")
 	if got[report.MessageDelivered] != 4 || got[report.MessageDropped] != 2 {
 		t.Errorf("of 6 messages: %v", got)
 	}
 }
 
-func TestWhatIsTooOldIsGivenUp(t *testing.T) {
+func TestExpiredMessagesAreGivenUp(t *testing.T) {
 	s := newStory(t, ended("a", time.Minute), ended("b", 20*time.Hour))
 	s.now = storyBegins.Add(notify.MaxAge + time.Hour)
 	s.mustPass()
-	s.told("b")
+	s.expectSent("b")
 }
 
-// Who sets up a notification because restarts have been waiting for days is told of them.
-func TestWhatStillWaitsIsToldHoweverLongItHas(t *testing.T) {
+// A user may create a notification because restarts have been waiting for days.
+func TestAnOngoingWaitDoesNotExpire(t *testing.T) {
 	waits := ended("a", 0)
 	waits.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{{
 		Type: v1alpha1.ConditionRestarted, Status: metav1.ConditionUnknown, Reason: v1alpha1.ReasonOutsideSchedule,
@@ -155,11 +155,11 @@ func TestWhatStillWaitsIsToldHoweverLongItHas(t *testing.T) {
 	}
 	s.mustPass()
 	s.mustPass()
-	s.told("a")
+	s.expectSent("a")
 }
 
-// Each wait is told once, also to who finds that the threshold is not right and changes it.
-func TestAnotherThresholdTellsNothingAgain(t *testing.T) {
+// Each wait causes one message, even if the user edits the threshold.
+func TestAnotherThresholdRepeatsNoMessage(t *testing.T) {
 	for name, c := range map[string]struct {
 		answer int
 		want   []string
@@ -194,13 +194,13 @@ func TestAnotherThresholdTellsNothingAgain(t *testing.T) {
 				s.mustPass()
 				s.answer(http.StatusOK)
 			}
-			s.told(c.want...)
+			s.expectSent(c.want...)
 		})
 	}
 }
 
 // While a receiver that fails is given a pause, a request waits too long, and ends before the next attempt.
-func TestAWaitThatBecomesTooLongDuringAPauseIsTold(t *testing.T) {
+func TestAWaitThatBecomesTooLongDuringAPauseIsReported(t *testing.T) {
 	waits := ended("b", 0)
 	waits.Status = v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{{
 		Type: v1alpha1.ConditionRestarted, Status: metav1.ConditionUnknown, Reason: v1alpha1.ReasonOutsideSchedule,
@@ -250,10 +250,10 @@ func TestNoCharacterKeepsAMessageFromBeingKept(t *testing.T) {
 	}
 	s.answer(http.StatusOK)
 	s.finish()
-	s.told("a", "a", "b")
+	s.expectSent("a", "a", "b")
 }
 
-func TestWhatWasToldIsNotToldAgainBecauseItCannotBeRecorded(t *testing.T) {
+func TestAFailedWriteOfTheRecordRepeatsNoMessage(t *testing.T) {
 	s := newStory(t, ended("a", time.Minute))
 	s.refuse = errors.New("the API server is away")
 	for range 3 {
@@ -261,12 +261,12 @@ func TestWhatWasToldIsNotToldAgainBecauseItCannotBeRecorded(t *testing.T) {
 			t.Error("no error")
 		}
 	}
-	s.told("a")
+	s.expectSent("a")
 	s.refuse = nil
 	s.mustPass()
 	s.restart()
 	s.mustPass()
-	s.told("a")
+	s.expectSent("a")
 }
 
 func TestAChangedSecretIsTriedAtOnce(t *testing.T) {
@@ -307,16 +307,16 @@ func TestASecretThatIsPermittedByNameNeedsNoLabel(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.mustPass()
-	s.told()
+	s.expectSent()
 	if ready := s.ready(); ready.Reason != v1alpha1.ReasonSecretNotPermitted {
 		t.Errorf("%+v", ready)
 	}
 	s.reconciler.Permitted.Secrets = map[types.NamespacedName]bool{{Namespace: "shop", Name: "hook"}: true}
 	s.mustPass()
-	s.told("a")
+	s.expectSent("a")
 }
 
-// What was wrong with a Secret is no longer said once it is mended, also where the API server did not answer at the first look.
+// The fault of a Secret clears once it is fixed, even if the first read after that fails.
 func TestAMendedSecretIsReadAgainAfterAFailedRead(t *testing.T) {
 	s := newStory(t)
 	secret := &corev1.Secret{}

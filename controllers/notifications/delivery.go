@@ -1,0 +1,198 @@
+package notifications
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/notify"
+	"github.com/kick-dev/kick/internal/report"
+)
+
+// delivery is one reconciliation of a notification.
+type delivery struct {
+	*Controller
+	notification *v1alpha1.KickNotification
+	state        *state
+
+	now      time.Time
+	requests map[types.UID]*v1alpha1.KickRequest
+	// unsent holds the remaining events in order. owners maps their ids to their requests.
+	unsent []notify.Event
+	owners map[string]*v1alpha1.KickRequest
+	// dueAt is when the next open request reaches the waiting threshold, zero for none.
+	dueAt time.Time
+}
+
+// gather collects the unsent events from the status of the requests, their records, and the ends that the watch reported.
+func (d *delivery) gather(ctx context.Context) error {
+	d.now = d.Now()
+	var list v1alpha1.KickRequestList
+	if err := d.Client.List(ctx, &list, client.InNamespace(d.notification.Namespace)); err != nil {
+		return fmt.Errorf("list the requests of notification %s: %w", client.ObjectKeyFromObject(d.notification), err)
+	}
+	d.requests = make(map[types.UID]*v1alpha1.KickRequest, len(list.Items))
+	for i := range list.Items {
+		d.requests[list.Items[i].UID] = &list.Items[i]
+	}
+	d.state.prune(d.requests, d.notification.Name)
+	d.owners = map[string]*v1alpha1.KickRequest{}
+	var events []notify.Event
+	for _, request := range d.requests {
+		for _, event := range d.unsentOf(request) {
+			d.owners[event.ID] = request
+			events = append(events, event)
+		}
+	}
+	d.unsent = notify.InOrder(events)
+	d.state.refusals.Retain(d.unsent)
+	return nil
+}
+
+// unsentOf lists the unsent events of one request.
+func (d *delivery) unsentOf(request *v1alpha1.KickRequest) []notify.Event {
+	record := d.state.record(request, d.notification.Name)
+	events := slices.Clone(record.Pending)
+	fresh := d.state.seenOf(request.UID)
+	if end := notify.End(request); end != nil {
+		fresh = append(fresh, *end)
+	}
+	for _, end := range fresh {
+		if d.asked(end.Type) && !end.Time.Time.Before(d.notification.CreationTimestamp.Time) && record.Unsent(end) {
+			events = append(events, end)
+			continue
+		}
+		d.state.forgetEnd(end.ID) // Otherwise it would look unsent after the next event of its type.
+	}
+	if !d.asked(v1alpha1.NotifyWaitingTooLong) {
+		return events
+	}
+	waiting, dueAt := notify.Waiting(request, d.threshold(), d.now)
+	if waiting != nil && record.Unsent(*waiting) {
+		events = append(events, *waiting)
+	}
+	d.dueAt = instant.Earliest(d.dueAt, dueAt)
+	return events
+}
+
+func (d *delivery) asked(kind v1alpha1.NotificationEvent) bool {
+	return slices.Contains(d.notification.Spec.Events, kind)
+}
+
+// defaultThreshold repeats the default of the CRD, for an object that the API server has not defaulted.
+const defaultThreshold = time.Hour
+
+func (d *delivery) threshold() time.Duration {
+	if d.notification.Spec.WaitingThreshold == nil {
+		return defaultThreshold
+	}
+	return d.notification.Spec.WaitingThreshold.Duration
+}
+
+// deliver sends the next message, if the receiver is free, and keeps the others.
+func (d *delivery) deliver(ctx context.Context, endpoint notify.Endpoint) (verdict, error) {
+	if err := d.flush(ctx); err != nil {
+		return d.verdict(), err
+	}
+	if err := d.discard(ctx); err != nil {
+		return d.verdict(), err
+	}
+	var err error
+	if endpoint.URL != nil && d.due() && d.state.receiver.take(d.now) {
+		err = d.send(ctx, endpoint)
+	}
+	return d.verdict(), errors.Join(err, d.keep(ctx))
+}
+
+// discard gives up the events that are too old or no longer subscribed to.
+func (d *delivery) discard(ctx context.Context) error {
+	for _, event := range slices.Clone(d.unsent) {
+		if d.asked(event.Type) && (!event.Expired(d.now) || d.stillWaiting(event)) {
+			continue
+		}
+		if err := d.giveUp(ctx, event, "it is too old, or no longer asked for"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stillWaiting reports whether the wait of an event still goes on. Such an event does not expire.
+func (d *delivery) stillWaiting(event notify.Event) bool {
+	waiting, _ := notify.Waiting(d.owners[event.ID], 0, d.now) // Zero, because the threshold may have been edited.
+	return waiting != nil && waiting.ID == event.ID
+}
+
+// due reports whether a message may be sent now.
+func (d *delivery) due() bool {
+	at, found := d.nextAt()
+	return found && !d.now.Before(at)
+}
+
+// nextAt returns when the next message may be sent. It returns false if there is no message or no usable receiver.
+func (d *delivery) nextAt() (time.Time, bool) {
+	receiver := d.state.receiver.current()
+	if len(d.unsent) == 0 || d.state.fault != nil || receiver.Gone {
+		return time.Time{}, false
+	}
+	_, at := d.state.refusals.Next(d.unsent)
+	return instant.Latest(at, receiver.Free()), true
+}
+
+// send makes one attempt to deliver the next message.
+func (d *delivery) send(ctx context.Context, endpoint notify.Endpoint) error {
+	next, _ := d.state.refusals.Next(d.unsent)
+	event, format := d.unsent[next], d.notification.Spec.Format
+	message, err := notify.Compose(event, format)
+	if err != nil {
+		return err
+	}
+	outcome := d.sender.Send(ctx, endpoint, message)
+	if ctx.Err() != nil && !outcome.Delivered() {
+		return ctx.Err() // KICK is shutting down. The next leader sends the message.
+	}
+	now := d.Now()
+	d.state.receiver.answered(outcome, now)
+	log := d.log(ctx, event)
+	if outcome.Delivered() {
+		d.Metrics.Notified(format, report.MessageDelivered)
+		log.Info("sent a message")
+		d.state.refusals.Taken()
+		err := d.settle(ctx, event)
+		d.state.failure = d.state.refusals.Failure(d.unsent)
+		return err
+	}
+	d.state.failure = outcome.Failure
+	if (outcome.Answer == notify.Refused || outcome.Answer == notify.Faulty) && d.state.refusals.Add(event.ID, outcome, now) {
+		return d.giveUp(ctx, event, outcome.Failure)
+	}
+	d.Metrics.Notified(format, report.MessageFailed)
+	log.Info("could not send a message; will be tried again", "reason", outcome.Failure)
+	return nil
+}
+
+// recheck returns the time until the next pass, zero for none. A threshold also causes a pass during a back-off, because the
+// request may have ended by the next attempt and its event has to be stored before then.
+func (d *delivery) recheck() time.Duration {
+	next := d.dueAt
+	if at, found := d.nextAt(); found && (next.IsZero() || at.Before(next)) {
+		next = at // This lies in the past if another notification took the turn.
+	}
+	if next.IsZero() {
+		return 0
+	}
+	return max(next.Sub(d.Now()), time.Millisecond)
+}
+
+func (d *delivery) giveUp(ctx context.Context, event notify.Event, reason string) error {
+	d.Metrics.Notified(d.notification.Spec.Format, report.MessageDropped)
+	d.log(ctx, event).Info("gave a message up", "reason", reason)
+	return d.settle(ctx, event)
+}

@@ -1,0 +1,134 @@
+package notifications
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/notify"
+)
+
+// address identifies the configuration of a notification. A new address resets the back-off.
+type address struct {
+	generation int64
+	endpoint   [sha256.Size]byte
+}
+
+// endpoint reads the destination from the Secret. It reads only if a message is due, or if the Secret or the notification
+// has changed. It returns the zero endpoint if it skips the read or the Secret is unusable.
+func (d *delivery) endpoint(ctx context.Context) (notify.Endpoint, error) {
+	name := types.NamespacedName{Namespace: d.notification.Namespace, Name: d.notification.Spec.SecretRef.Name}
+	metadata, err := d.Sources.Metadata(ctx, source.Key{
+		Namespace: name.Namespace, Source: deps.Source{Kind: v1alpha1.Secret, Name: name.Name},
+	})
+	if err != nil {
+		return notify.Endpoint{}, err
+	}
+	if fault := d.checkSecret(name, metadata); fault != nil {
+		d.state.fault, d.state.readAt = fault, secretAt{}
+		return notify.Endpoint{}, nil
+	}
+	present := secretAt{generation: d.notification.Generation, version: metadata.ResourceVersion}
+	if present == d.state.readAt && !d.due() {
+		return notify.Endpoint{}, nil
+	}
+	secret := &corev1.Secret{}
+	if err := d.Client.Get(ctx, name, secret); err != nil {
+		return notify.Endpoint{}, fmt.Errorf("read the Secret of notification %s: %w", client.ObjectKeyFromObject(d.notification), err)
+	}
+	endpoint, err := notify.Parse(secret.Data)
+	d.state.readAt, d.state.fault = present, d.checkEndpoint(name, endpoint, err)
+	if d.state.fault != nil {
+		return notify.Endpoint{}, nil
+	}
+	d.setAddress(address{present.generation, endpoint.Digest()}, present.version)
+	return endpoint, nil
+}
+
+// checkSecret returns a verdict if the Secret is missing or notifications may not use it.
+func (d *delivery) checkSecret(name types.NamespacedName, metadata *metav1.PartialObjectMetadata) *verdict {
+	switch {
+	case metadata == nil:
+		return unusable(v1alpha1.ReasonSecretMissing, "the Secret %s does not exist; create it with the label %s: \"true\"",
+			name.Name, v1alpha1.NotificationSecretLabel)
+	case metadata.Labels[v1alpha1.NotificationSecretLabel] != "true" && !d.Permitted.Secrets[name]:
+		return unusable(v1alpha1.ReasonSecretNotPermitted, "the Secret %s has no label %s: \"true\", which notifications need; add it",
+			name.Name, v1alpha1.NotificationSecretLabel)
+	default:
+		return nil
+	}
+}
+
+// checkEndpoint returns a verdict if the endpoint did not parse or its host is not permitted.
+func (d *delivery) checkEndpoint(name types.NamespacedName, endpoint notify.Endpoint, err error) *verdict {
+	switch {
+	case err != nil:
+		return unusable(v1alpha1.ReasonSecretInvalid, "the Secret %s cannot be used: %w", name.Name, err)
+	case !d.Permitted.Hosts.Permit(endpoint.URL):
+		return unusable(v1alpha1.ReasonHostNotPermitted,
+			"this installation of KICK permits no messages to the host of the URL in the Secret %s; "+
+				"have it added to notifications.allowedHosts of the chart (--notification-hosts)", name.Name)
+	default:
+		return nil
+	}
+}
+
+func unusable(reason, format string, arguments ...any) *verdict {
+	return &verdict{reason: reason, message: fmt.Errorf(format, arguments...).Error(), stalled: true}
+}
+
+// setAddress switches to the address in a version of the Secret. A new leader also restores the receiver's pause from the status.
+func (d *delivery) setAddress(to address, secretVersion string) {
+	before := d.state.address
+	if to == before {
+		return // The URL and the headers are unchanged.
+	}
+	d.state.address, d.state.namedBy = to, secretVersion
+	d.state.receiver = d.receivers.of(to.endpoint)
+	d.state.refusals, d.state.failure = notify.Refusals{}, ""
+	status := d.notification.Status
+	changed := before != address{} || status.ObservedGeneration != d.notification.Generation
+	if before == (address{}) && status.Pause != nil && status.Pause.SecretVersion == secretVersion {
+		d.state.receiver.resume(status.Pause)
+	}
+	if changed {
+		d.state.receiver.tryAgain(d.now)
+	}
+}
+
+// verdict sums up the latest delivery attempts.
+func (d *delivery) verdict() verdict {
+	receiver, failure := d.state.receiver.current(), d.state.failure
+	if len(d.unsent) > 0 && receiver.Failure != "" {
+		failure = receiver.Failure // Another notification may have met this failure, but these messages wait too.
+	}
+	switch {
+	case d.state.fault != nil:
+		return *d.state.fault
+	case receiver.Gone:
+		return verdict{
+			reason: v1alpha1.ReasonReceiverGone, stalled: true, pause: &v1alpha1.NotificationPause{SecretVersion: d.state.namedBy},
+			message: fmt.Sprintf("%s: it is gone, and is sent nothing until this notification or what the Secret %s says changes",
+				receiver.Failure, d.notification.Spec.SecretRef.Name),
+		}
+	case failure == "":
+		return inForce
+	}
+	then := "; messages are kept and sent again"
+	if len(d.unsent) == 0 {
+		then = "; the message was given up"
+	}
+	v := verdict{reason: v1alpha1.ReasonDeliveryFailing, message: failure + then, failing: true}
+	if d.now.Before(receiver.Until) {
+		v.pause = &v1alpha1.NotificationPause{Until: &metav1.Time{Time: receiver.Until}, SecretVersion: d.state.namedBy}
+	}
+	return v
+}

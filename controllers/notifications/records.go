@@ -1,0 +1,86 @@
+package notifications
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/go-logr/logr"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/core/notify"
+	"github.com/kick-dev/kick/internal/report"
+)
+
+// settle records that an event was delivered or given up.
+func (d *delivery) settle(ctx context.Context, event notify.Event) error {
+	d.unsent = slices.DeleteFunc(d.unsent, func(left notify.Event) bool { return left.ID == event.ID })
+	d.state.forgetEnd(event.ID)
+	request := d.owners[event.ID]
+	return d.write(ctx, request, d.state.record(request, d.notification.Name).Settle(event))
+}
+
+// keep stores the unsent events on their requests, so that they survive a restart of the manager and a reopening of the request.
+func (d *delivery) keep(ctx context.Context) error {
+	for _, event := range d.unsent {
+		request := d.owners[event.ID]
+		before := d.state.record(request, d.notification.Name)
+		record, news := before.Defer(event)
+		if !news {
+			continue
+		}
+		if len(record.Pending) == len(before.Pending) {
+			d.Metrics.Notified(d.notification.Spec.Format, report.MessageDropped)
+			ctrl.LoggerFrom(ctx).Info("gave a message up", "request", request.Name, "workload", event.Workload.Name,
+				"reason", "there are newer ones, and the request has no room for more")
+		}
+		if err := d.write(ctx, request, record); err != nil {
+			return err
+		}
+		d.state.forgetEnd(event.ID)
+	}
+	return nil
+}
+
+// write stores a record. Memory holds the record meanwhile, so that a failed write does not repeat a message.
+func (d *delivery) write(ctx context.Context, request *v1alpha1.KickRequest, record notify.Record) error {
+	d.state.remember(request.UID, record, false)
+	text, err := record.Text()
+	if err != nil {
+		return err
+	}
+	// The UID keeps the patch off a recreated request.
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{
+		"uid": request.UID, "annotations": map[string]string{notify.AnnotationOf(d.notification.Name): text},
+	}})
+	if err != nil {
+		return err
+	}
+	target := &v1alpha1.KickRequest{}
+	target.Namespace, target.Name = request.Namespace, request.Name
+	err = d.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(v1alpha1.FieldManager))
+	if err != nil && !queue.LostRace(err) { // A deleted request needs no record.
+		return fmt.Errorf("record the deliveries on request %s: %w", client.ObjectKeyFromObject(request), err)
+	}
+	d.state.remember(request.UID, record, true)
+	return nil
+}
+
+// flush retries the failed writes of records.
+func (d *delivery) flush(ctx context.Context) error {
+	for uid, record := range d.state.unwritten() {
+		if err := d.write(ctx, d.requests[uid], record); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *delivery) log(ctx context.Context, event notify.Event) logr.Logger {
+	return ctrl.LoggerFrom(ctx).WithValues("request", event.Request, "workload", event.Workload.Name, "event", event.Type, "id", event.ID)
+}

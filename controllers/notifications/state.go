@@ -1,0 +1,163 @@
+package notifications
+
+import (
+	"slices"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/notify"
+)
+
+// maxSeen bounds the remembered ends of requests. A dropped end is still sent if the status of its request shows it.
+const maxSeen = 256
+
+// states holds the in-memory state of each notification. Everything durable is stored on the requests.
+type states struct {
+	mu     sync.Mutex
+	byName map[types.NamespacedName]*state
+}
+
+func newStates() *states { return &states{byName: map[types.NamespacedName]*state{}} }
+
+// of returns the state of a notification.
+func (s *states) of(name types.NamespacedName) *state {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.byName[name] == nil {
+		s.byName[name] = &state{records: map[types.UID]remembered{}, receiver: &receiver{}}
+	}
+	return s.byName[name]
+}
+
+// pending sets the number of unsent events of a notification, and returns the total of all notifications.
+func (s *states) pending(state *state, count int) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	state.left = count
+	return s.total()
+}
+
+// forget drops a deleted notification, and returns the total of unsent events.
+func (s *states) forget(name types.NamespacedName) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.byName, name)
+	return s.total()
+}
+
+func (s *states) total() int {
+	sum := 0
+	for _, state := range s.byName {
+		sum += state.left
+	}
+	return sum
+}
+
+// state is the memory of one notification. Only its worker uses it, except for seen, which the watch appends to.
+type state struct {
+	left int
+
+	// The last read of the Secret, its fault if any, the resulting address, and the version of the Secret that named this address.
+	readAt   secretAt
+	fault    *verdict
+	address  address
+	namedBy  string
+	receiver *receiver
+
+	// failure describes the last attempt, empty if it succeeded.
+	failure  string
+	refusals notify.Refusals
+
+	records map[types.UID]remembered
+
+	mu   sync.Mutex
+	seen []seenEnd
+}
+
+// secretAt identifies a read by the generation of the notification and the version of the Secret.
+type secretAt struct {
+	generation int64
+	version    string
+}
+
+// remembered is a record that the cache may not show yet.
+type remembered struct {
+	notify.Record
+	written bool
+}
+
+// seenEnd is an end that a request reported.
+type seenEnd struct {
+	request types.UID
+	event   notify.Event
+}
+
+// rememberEnd remembers an end, in case the request reopens before the message is sent.
+func (s *state) rememberEnd(request types.UID, event notify.Event) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.seen = append(s.seen, seenEnd{request: request, event: event})
+	s.seen = s.seen[max(0, len(s.seen)-maxSeen):]
+}
+
+// seenOf lists the remembered ends of a request.
+func (s *state) seenOf(request types.UID) []notify.Event {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var events []notify.Event
+	for _, end := range s.seen {
+		if end.request == request {
+			events = append(events, end.event)
+		}
+	}
+	return events
+}
+
+// forgetEnd drops an end that was sent or stored.
+func (s *state) forgetEnd(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.seen = slices.DeleteFunc(s.seen, func(end seenEnd) bool { return end.event.ID == id })
+}
+
+// record returns the latest delivery record of a request.
+func (s *state) record(request *v1alpha1.KickRequest, notification string) notify.Record {
+	if known, ok := s.records[request.UID]; ok {
+		return known.Record
+	}
+	return notify.RecordOf(request, notification)
+}
+
+func (s *state) remember(request types.UID, record notify.Record, written bool) {
+	s.records[request] = remembered{Record: record, written: written}
+}
+
+// unwritten are the records that are not durable.
+func (s *state) unwritten() map[types.UID]notify.Record {
+	records := map[types.UID]notify.Record{}
+	for uid, known := range s.records {
+		if !known.written {
+			records[uid] = known.Record
+		}
+	}
+	return records
+}
+
+// prune drops the records that the cache shows by now, and everything about deleted requests.
+func (s *state) prune(requests map[types.UID]*v1alpha1.KickRequest, notification string) {
+	for uid, known := range s.records {
+		request := requests[uid]
+		if request == nil {
+			delete(s.records, uid)
+			continue
+		}
+		if text, err := known.Text(); err == nil && known.written && request.Annotations[notify.AnnotationOf(notification)] == text {
+			delete(s.records, uid)
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.seen = slices.DeleteFunc(s.seen, func(end seenEnd) bool { return requests[end.request] == nil })
+}
