@@ -12,6 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/validation"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/webhooks"
 )
 
@@ -78,11 +80,11 @@ func (o *options) bindController(flags *flag.FlagSet) {
 		"Elect a leader among the replicas. Only a single replica may run without an election.")
 	flags.IntVar(&o.replicas, "replicas", 1,
 		"How many replicas are meant to run: more than one is refused without --leader-elect.")
-	flags.DurationVar(&o.requestTTL, "request-ttl", 24*time.Hour,
+	flags.DurationVar(&o.requestTTL, "request-ttl", request.DefaultTTL,
 		"How long a KickRequest is kept after it ends. A failed request stays at least until its workload has rolled out with the change.")
 	flags.IntVar(&o.workers, "workers", 32,
 		"How many sources, and how many workloads, KICK reconciles at the same time.")
-	flags.IntVar(&o.maxConcurrent, "max-concurrent-restarts", 50,
+	flags.IntVar(&o.maxConcurrent, "max-concurrent-restarts", gate.DefaultClusterLimit,
 		"How many workloads of the cluster may be restarting at the same time; 0 sets no limit.")
 	flags.Float64Var(&o.kubeAPIQPS, "kube-api-qps", 500,
 		"Requests per second to the API server for each kind of object, on average.")

@@ -164,8 +164,8 @@ func TestAnotherThresholdRepeatsNoMessage(t *testing.T) {
 		answer int
 		want   []string
 	}{
-		"what was told":         {http.StatusOK, []string{"a", "b"}},
-		"what could not be yet": {http.StatusBadGateway, []string{"a", "a", "b"}},
+		"a sent message":    {http.StatusOK, []string{"a", "b"}},
+		"an unsent message": {http.StatusBadGateway, []string{"a", "a", "b"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var requests []*v1alpha1.KickRequest

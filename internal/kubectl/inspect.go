@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
@@ -22,7 +21,7 @@ import (
 
 // settings returns the defaults of the controllers. The TTL affects no decision before a request ends.
 func settings() request.Settings {
-	return request.Settings{TTL: 24 * time.Hour, RolloutDeadline: rollout.DefaultDeadline}
+	return request.Settings{TTL: request.DefaultTTL, RolloutDeadline: rollout.DefaultDeadline}
 }
 
 // inspector gathers facts as the controllers do, but from the API server and with the user's permissions. It notes each read

@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/kick-dev/kick/internal/cluster/owner"
+	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 )
 
@@ -67,15 +68,14 @@ func notWatched(namespace string) error {
 	return fmt.Errorf("KICK does not work in namespace %s: it is not among its --watch-namespaces", namespace)
 }
 
-// maxConcurrent is how many workloads of the cluster may restart at the same time, as in the manager's options.
+// maxConcurrent is how many workloads of the cluster may restart at the same time.
 func (i *installation) maxConcurrent() int {
-	const byDefault = 50
 	if i == nil {
-		return byDefault
+		return gate.DefaultClusterLimit
 	}
 	limit, err := strconv.Atoi(i.arguments["max-concurrent-restarts"])
 	if err != nil {
-		return byDefault
+		return gate.DefaultClusterLimit
 	}
 	return limit
 }

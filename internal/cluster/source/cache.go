@@ -38,8 +38,9 @@ func Slim(object any) (any, error) {
 	if !ok {
 		return object, nil
 	}
+	key := metadata.Namespace + "\x00" + Writers(metadata)
 	return &entry{
-		ObjectMeta: sharedMeta.Share(metadata.Namespace+"\x00"+Writers(metadata), func(string) *metav1.ObjectMeta { return newSharedMeta(metadata) }),
+		ObjectMeta: sharedMeta.Share(key, func(string) *metav1.ObjectMeta { return newSharedMeta(metadata) }),
 		name:       metadata.Name,
 		version:    metadata.ResourceVersion,
 		labels:     intern.Map(metadata.Labels),

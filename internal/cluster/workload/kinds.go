@@ -95,7 +95,8 @@ func Kinds() []v1alpha1.WorkloadKind { return slices.Sorted(maps.Keys(kinds)) }
 // KindNamed finds a kind by a name that kubectl accepts: singular, plural or short, in any letter case.
 func KindNamed(word string) (v1alpha1.WorkloadKind, bool) {
 	for name, kind := range kinds {
-		if singular := strings.ToLower(string(name)); slices.Contains([]string{singular, singular + "s", kind.short}, strings.ToLower(word)) {
+		singular := strings.ToLower(string(name))
+		if slices.Contains([]string{singular, singular + "s", kind.short}, strings.ToLower(word)) {
 			return name, true
 		}
 	}

@@ -6,6 +6,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
+// DefaultClusterLimit is the default of --max-concurrent-restarts.
+const DefaultClusterLimit = 50
+
 // Usage counts the workloads that are restarting: in all, by namespace and by policy. The zero value counts none.
 type Usage struct {
 	total      int

@@ -13,6 +13,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
+// DefaultTTL is the default of --request-ttl.
+const DefaultTTL = 24 * time.Hour
+
 // Settings apply to all requests.
 type Settings struct {
 	// TTL is how long a terminal request is kept.
