@@ -126,7 +126,7 @@ linters:
           deny:
           - {pkg: github.com/kick-dev/kick/internal/testing, desc: "only tests may import internal/testing"}
 
-    # Where each rule holds is said under exclusions.
+    # The exclusions below say where each rule holds.
     forbidigo:
       analyze-types: true
       forbid:

@@ -1,5 +1,5 @@
-# Run `make` or `make help` for what there is. Everything needed but Go, git and make is got on first use, in pinned
-# versions, and kept in CACHE.
+# `make help` lists the targets. They need Go, git and make. They fetch other tools on first use, in pinned versions, and
+# keep them in CACHE.
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
@@ -16,20 +16,20 @@ IMAGE ?= ghcr.io/kick-dev/kick
 TAGS := grpcnotrace
 # Test files that need a control plane have the tag cluster, so that `go test ./...` leaves them out.
 WITH_CLUSTER := -tags=cluster,$(TAGS)
-# Builds, tests and linters share what is compiled only if all of it is compiled alike. `make lint` vets: no test has to.
+# Builds, tests and linters share compiled packages only if they use the same flags. `make lint` runs vet, so tests skip it.
 export CGO_ENABLED := 0
 export GOFLAGS := $(strip $(filter-out -trimpath -vet=% -tags=%,$(GOFLAGS)) -trimpath -vet=off -tags=$(TAGS))
 # go build -v names each package that it compiles: this makes a line of a hundred.
 COUNTED := 2>&1 | awk '/^[[:alnum:]._~\/-]+$$/ { if (++n % 100 == 0) print n " packages compiled"; fflush(); next } { print }'
 # KICK=0 makes `make up` start the control plane without KICK.
 KICK ?= 1
-# KUBERNETES=1.30 chooses the version of every control plane, and KUBERNETES_BIN a folder with its binaries (test/testbed/README.md).
-# What runs in other folders has to find that one, too.
+# KUBERNETES=1.30 chooses the version of every control plane, and KUBERNETES_BIN a folder with its binaries
+# (test/testbed/README.md). The path must be absolute, because tests run in other folders.
 ifneq ($(KUBERNETES_BIN),)
 override export KUBERNETES_BIN := $(abspath $(KUBERNETES_BIN))
 endif
 
-# The user's own cache folder, as Go's os.UserCacheDir has it: other clones find there what took minutes to build.
+# All clones share this folder. It lies in Go's os.UserCacheDir.
 CACHE := $(if $(filter Darwin,$(shell uname)),$(HOME)/Library/Caches,$(or $(XDG_CACHE_HOME),$(HOME)/.cache))/kick
 
 # The development tools, built once per set of versions. Their module is apart from the product's, so
@@ -71,10 +71,9 @@ bin/manager:
 docker-build: ## Build the container image (IMAGE=…, VERSION=…)
 	docker build --build-arg VERSION=$(VERSION) --tag $(IMAGE):$(VERSION) .
 
-# What people install: static binaries of every command, the chart, the manifest that it renders to, SBOMs and
-# checksums. The program checks all of it before it ends.
+# A release holds static binaries of every command, the chart, its rendered manifest, SBOMs and checksums. hack/release checks them all.
 .PHONY: release
-release: $(CYCLONEDX) bin/helm ## Build what a release consists of, for every platform, into dist/ (VERSION=…)
+release: $(CYCLONEDX) bin/helm ## Build a release for every platform, into dist/ (VERSION=…)
 	go run ./hack/release -version '$(VERSION)' -helm bin/helm -cyclonedx $(CYCLONEDX) -out dist
 
 # go build decides whether there is anything to do.
@@ -84,7 +83,7 @@ bin/helm:
 	@cd test/testbed/components/companions && go build -v -buildvcs=false -ldflags "-s -w" -o $(abspath $@) helm.sh/helm/v4/cmd/helm $(COUNTED)
 
 .PHONY: clean
-clean: down ## Stop what `make up` started and remove what was built, but for the cache that all clones share
+clean: down ## Stop the testbed and remove the build output, except the shared cache
 	rm -rf bin dist .testbed .testbed-demo
 	@echo "Other clones use $(CACHE), too: it stays."
 
@@ -153,13 +152,13 @@ test-all: test test-long faults test-bench pictures newcomer fuzz soak-model soa
 CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report|webhooks
 
 .PHONY: test-unit
-test-unit: ## Run the tests of the main module, with the race detector where it helps and there is a C compiler
+test-unit: ## Run the tests that need no cluster (with the race detector if there is a C compiler)
 	go test $$(go list ./... | grep -vE '/kick/($(CONCURRENT))(/|$$)')
 	$(if $(C_COMPILER),CGO_ENABLED=1 go test -race,go test) $$(go list ./... | grep -E '/kick/($(CONCURRENT))(/|$$)')
 
-# -count=1 here and below: these tests depend on files outside their module, which go test does not watch.
+# -count=1 here and below: these tests depend on files and binaries that go test does not watch.
 .PHONY: test-chart
-test-chart: ## Render the chart in many ways and check what comes out
+test-chart: ## Render the chart in many ways and check the output
 	cd test/chart && go test -count=1 ./...
 
 .PHONY: test-testbed
@@ -244,8 +243,8 @@ test-faults: bin/manager-faults bin/testbed ## Take a small sample of the faults
 bin/manager-faults:
 	go build -ldflags "-s -w" -tags wrongclock,$(TAGS) -o $@ ./cmd/manager
 
-# Needs Chromium (KICK_TEST_BROWSER=path names one). Without one it is Debian's where that can be installed, and else nothing is
-# looked at, which is said.
+# This target needs Chromium (KICK_TEST_BROWSER=path). It installs Debian's package if it can. Without a browser the tests
+# skip and say so.
 .PHONY: pictures
 pictures: ## Look at the drawings and pages of the plugin in a browser, in light and dark (leaves test/pictures/artefacts)
 	@if [ -z "$${KICK_TEST_BROWSER:-}" ] && ! command -v chromium chromium-browser google-chrome google-chrome-stable chrome >/dev/null \
@@ -257,7 +256,7 @@ pictures: ## Look at the drawings and pages of the plugin in a browser, in light
 	cd test/pictures && go test -count=1 -timeout 20m -v ./... | grep -v '^=== '
 
 .PHONY: newcomer
-newcomer: ## Clone what is committed, and do what the README and the quickstart say
+newcomer: ## Clone the last commit and follow the README and the quickstart
 	test/newcomer.sh
 
 .PHONY: bench
@@ -270,7 +269,7 @@ bench: build bin/testbed ## Measure KICK on a big cluster and the core alone (SC
 BENCHED := ./internal/core/... ./internal/cluster/ledger ./webhooks
 
 .PHONY: test-bench
-test-bench: build bin/testbed ## Run the benchmark on a small cluster and check what it counts
+test-bench: build bin/testbed ## Run the benchmark on a small cluster and check its counts
 	bin/testbed build
 	go test $(WITH_CLUSTER) -count=1 -timeout 10m ./test/bench
 
@@ -290,7 +289,7 @@ endif
 	@echo "export KUBECONFIG=$(abspath .testbed/kubeconfig)"
 
 .PHONY: down
-down: ## Stop what `make up` started
+down: ## Stop the testbed of `make up`
 	if [ -d .testbed ]; then $(MAKE) bin/testbed && bin/testbed down --dir .testbed; fi
 
 # go build decides whether there is anything to do.

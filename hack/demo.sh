@@ -56,7 +56,7 @@ trap finish EXIT
 trap 'reason=interrupted; exit 130' INT
 trap 'reason=interrupted; exit 143' TERM
 
-# until_true waits until a command succeeds; what it waits for is the first argument.
+# until_true waits until a command succeeds. The first argument describes the wait.
 until_true() {
   local what=$1 deadline=$((SECONDS + patience))
   shift
@@ -72,7 +72,7 @@ outcomes() {
 '{.spec.targetRef.kind}/{.spec.targetRef.name}={.status.phase} {.status.completedAt}{"\n"}{end}'
 }
 
-# value_of prints what follows "Kind/name=" in a list like that of outcomes.
+# value_of prints the value after "Kind/name=" in a list from outcomes or counts.
 value_of() { sed -n "s|^$1=||p" <<<"$2"; }
 
 # settled reports whether no request waits or works.

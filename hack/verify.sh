@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# Regenerates everything and shows what changed by it. Compares the tree before and after, so that
-# work in progress is no fault; in a clean clone that is the same as demanding a clean tree.
+# Regenerates everything and shows the differences. It compares the tree before and after, so uncommitted work does not fail the check.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

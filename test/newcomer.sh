@@ -1,10 +1,8 @@
 #!/usr/bin/env bash
-# Does what a newcomer does: clones the repository, and runs the commands of the README and of docs/quickstart.md as they
-# stand there. What is committed counts, not what is in the working tree. Needs what the README says: Go, git and make.
+# Plays a newcomer: clones the last commit and runs the commands of the README and of docs/quickstart.md. Needs Go, git and make.
 #
-# The commands are taken from the pages, so that neither can go its own way. Only three are not run as they stand: the clone,
-# which is of this repository instead of the published one; `make test`, which has its own place in CI; and a --watch, which
-# would never end. The control plane is one of `make up`, whose helm and kubectl are used.
+# The script reads the commands from the pages, with three exceptions. It clones the local repository, skips `make test`,
+# and drops --watch, which would never end. `make up` provides the control plane, helm and kubectl.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 readonly origin=$PWD
@@ -21,7 +19,7 @@ finish() {
     chmod -R u+w "$work" && rm -rf "$work"
     echo "NEWCOMER SUCCEEDED"
   else
-    echo "NEWCOMER FAILED; what there is, is in $work" >&2
+    echo "NEWCOMER FAILED; the files are in $work" >&2
   fi
   exit "$status"
 }
@@ -29,7 +27,7 @@ trap finish EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
-# commands prints the indented lines of a section of a page, without what a command prints.
+# commands prints the indented lines of a section of a page, without sample output.
 commands() {
   awk -v section="$2" '/^## / { inside = (index($0, section) > 0) } inside && /^    [^ $]/ { sub(/^    /, ""); print }' "$1"
 }
@@ -40,7 +38,7 @@ manifests() {
     /^```$/ { block = 0 } inside && block { print } inside && /^```yaml$/ { block = 1; print "---" }' "$1"
 }
 
-# run runs what a page says, a command a line.
+# run runs the commands of a page, one per line.
 run() {
   local command
   [ -n "$1" ] || { echo "there is no command in $2" >&2; exit 1; }

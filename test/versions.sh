@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the specs that have the label every-version, one for each way into KICK, on several versions of Kubernetes: those of
-# VERSIONS, or else the oldest, a middle and the newest one that need no compiling.
+# Runs the specs labelled every-version, one for each way into KICK, on several versions of Kubernetes. VERSIONS lists the
+# versions. The default is the oldest, a middle and the newest version that need no compiling.
 set -euo pipefail
 cd "$(dirname "$0")/integration"
 

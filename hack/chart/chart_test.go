@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// What controller-gen writes, cut down: one file of each kind.
+// The output of controller-gen, cut down to one file of each kind.
 const (
 	sampleCRD = `---
 apiVersion: apiextensions.k8s.io/v1
@@ -317,7 +317,7 @@ func config(t *testing.T, edit func(files map[string]string)) string {
 	return folder
 }
 
-func TestTheTemplateFolderHoldsExactlyWhatWasGenerated(t *testing.T) {
+func TestTheTemplateFolderHoldsOnlyGeneratedFiles(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "generated")
 	if err := write(out, map[string]string{"crd.gone.yaml": "a CRD that no longer exists"}); err != nil {
 		t.Fatal(err)
@@ -346,7 +346,7 @@ func TestTheTemplateFolderHoldsExactlyWhatWasGenerated(t *testing.T) {
 	}
 }
 
-func TestWhatTheChartCannotExpressIsAnError(t *testing.T) {
+func TestInputThatTheChartCannotExpressIsAnError(t *testing.T) {
 	replace := func(file, old, changed string) func(map[string]string) {
 		return func(files map[string]string) { files[file] = strings.ReplaceAll(files[file], old, changed) }
 	}

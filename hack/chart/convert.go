@@ -67,7 +67,7 @@ func webhook(o object) (string, []document, error) {
 	}}, nil
 }
 
-// Stand-ins for what only a release knows, replaced after the rest was escaped.
+// These placeholders stand for values of the release. They are replaced after the rest is escaped.
 const (
 	someNamespace = "NAMESPACE"
 	someAccount   = "ACCOUNT"
@@ -75,8 +75,8 @@ const (
 	someExcluded = "EXCLUDED"
 )
 
-// conditioned writes a webhook with what the markers cannot say: when the API server calls it, in which namespaces, and,
-// for the guard, what happens when nobody answers.
+// conditioned writes a webhook with the settings that markers cannot express: match conditions, namespaces, and the
+// guard's failure policy.
 func conditioned(hook object) (string, error) {
 	name := dig[string](hook, "name")
 	if conditions := registration.MatchConditions(name, someAccount); conditions != nil {
@@ -101,7 +101,7 @@ func conditioned(hook object) (string, error) {
 	).Replace(text), err
 }
 
-// watchedOnly is what watchNamespaces adds to the conditions on the namespaces that a webhook is called for.
+// watchedOnly limits a webhook to the namespaces in watchNamespaces.
 const watchedOnly = `  {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}` + "\n"
 
 // namespaces writes which namespaces a webhook is called for, beside the values.

@@ -19,7 +19,7 @@ const header = `{{- /* Generated from config/ by "make chart"; DO NOT EDIT. */ -
 type object = map[string]any
 
 // document is one Kubernetes object of a template. Name, namespace, annotation values, metadata and body are template
-// text: what is taken from config/ is escaped by marshal, actions are written by the converters.
+// text: marshal escapes the text from config/, and the converters write the actions.
 type document struct {
 	apiVersion, kind, name string
 	namespace              string // empty for what is in none

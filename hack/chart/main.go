@@ -1,10 +1,10 @@
-// Command chart turns what controller-gen wrote into config/ into templates of the Helm chart.
+// Command chart turns controller-gen's output in config/ into templates of the Helm chart.
 //
-// The CRDs, the manager's rules and the webhook registration have one source, the markers in the Go
-// code; what the chart adds is what depends on a release: names, namespace, labels, the CA annotation.
-// The names themselves are defined in the chart's _helpers.tpl; this program only refers to them.
+// The markers in the Go code are the only source of the CRDs, the manager's rules and the webhook registration. The chart
+// adds the parts that depend on a release: names, namespace, labels and the CA annotation. The chart's _helpers.tpl
+// defines the names.
 //
-// It also writes what repeats values.schema.json: values.yaml, and the table of values in the chart's README.
+// The command also derives values.yaml and the table in the chart's README from values.schema.json.
 package main
 
 import (

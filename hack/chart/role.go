@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// What controller-gen is told to call the manager's roles (roleName), the namespace that the markers use for KICK's
-// own, and the name that they use for what is named like the release.
+// These names appear in controller-gen's output: the manager's roles, the placeholder for KICK's namespace, and the
+// placeholder for the release's name.
 const (
 	roleName     = "kick-manager"
 	ownNamespace = "kick-system"
@@ -30,8 +30,7 @@ var gitOpsGroups = map[string]bool{
 	"kustomize.toolkit.fluxcd.io": true,
 }
 
-// The rules about what is in the namespaces that KICK works in are a template of their own, used for each kind of role,
-// and among them those about GitOps objects.
+// The rules for the watched namespaces form a named template, which each kind of role uses. So do the rules for GitOps objects.
 const (
 	gitOpsRulesName  = "kick.gitOpsRules"
 	gitOpsRules      = `{{- include "` + gitOpsRulesName + `" . | nindent 0 }}` + "\n"
@@ -133,7 +132,7 @@ func isGitOps(rule object) bool {
 	})
 }
 
-// splitRule parts a rule into what a Role can grant and what takes a ClusterRole.
+// splitRule splits a rule into the part that a Role can grant and the part that needs a ClusterRole.
 func splitRule(rule object) (inside, across []object) {
 	var within, beyond []any
 	for _, resource := range dig[[]any](rule, "resources") {

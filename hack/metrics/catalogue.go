@@ -12,13 +12,13 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// metric is what is known of a metric without any series of it.
+// metric describes a metric, without its series.
 type metric struct {
 	name, kind, help string
 	labels           []string
 }
 
-// catalogue is a registry that only looks at what is registered.
+// catalogue is a registry that only records the registered metrics.
 type catalogue struct {
 	metrics []metric
 	fault   error
@@ -59,8 +59,7 @@ func (c *catalogue) sorted() ([]metric, error) {
 	return c.metrics, c.fault
 }
 
-// kindsOf tells the type of each metric of a collector by its description. A vector has no series yet, its type is that
-// of the vector.
+// kindsOf returns the type of each metric of a collector, by description. A vector has no series yet, so its Go type decides.
 func kindsOf(collector prometheus.Collector) map[string]string {
 	kinds := map[string]string{}
 	var vector string
@@ -104,7 +103,7 @@ func kindOf(written *dto.Metric) string {
 	}
 }
 
-// described is how a description writes itself, which is the only thing it tells.
+// described parses the String of a description, which has no other accessor.
 var described = regexp.MustCompile(`^Desc\{fqName: ("(?:[^"\\]|\\.)*"), help: ("(?:[^"\\]|\\.)*"),` +
 	`.* constLabels: \{(.*)\}, variableLabels: \{(.*)\}\}$`)
 

@@ -31,7 +31,7 @@ func (r *release) buildBinaries(ctx context.Context) error {
 	return nil
 }
 
-// describeBinaries writes the bills of materials, from what each binary itself says it was built from.
+// describeBinaries writes the bills of materials from the build information in each binary.
 func (r *release) describeBinaries(ctx context.Context) error {
 	for _, b := range r.binaries {
 		_, err := command(ctx, nil, r.cyclonedx, "bin", "-json", "-noserial", "-version", r.version,
@@ -52,13 +52,13 @@ func (r *release) packageChart(ctx context.Context) error {
 	return nil
 }
 
-// The release that the manifest is of.
+// The manifest is rendered for this release.
 const (
 	releaseName      = "kick"
 	releaseNamespace = "kick-system"
 )
 
-// manifestHead is what Helm does not render.
+// manifestHead holds the Namespace, which Helm does not render.
 const manifestHead = `# KICK %s, rendered from its chart with the values it has by default. Needs cert-manager.
 apiVersion: v1
 kind: Namespace
@@ -76,7 +76,7 @@ func (r *release) renderManifest(ctx context.Context) error {
 	return os.WriteFile(r.path(r.manifest), []byte(text), 0o644) //nolint:gosec // to be published
 }
 
-// helmCommand runs Helm with no settings of whoever runs it.
+// helmCommand runs Helm without the user's settings.
 func (r *release) helmCommand(ctx context.Context, arguments ...string) (string, error) {
 	home, err := os.MkdirTemp("", "kick-release-")
 	if err != nil {
@@ -97,7 +97,7 @@ func (r *release) published() []string {
 	return files
 }
 
-// writeChecksums writes what `sha256sum --check` reads.
+// writeChecksums writes the file for `sha256sum --check`.
 func (r *release) writeChecksums(context.Context) error {
 	var list strings.Builder
 	for _, file := range r.published() {
@@ -119,7 +119,7 @@ func sumOf(path string) (string, error) {
 	return hex.EncodeToString(sum[:]), nil
 }
 
-// command runs a program and returns what it writes to its standard output.
+// command runs a program and returns its standard output.
 func command(ctx context.Context, environment []string, name string, arguments ...string) (string, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, name, arguments...) //nolint:gosec // what is run is given by whoever makes the release

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// check reads back what was built. All faults are named at once.
+// check reads the release back and reports all faults at once.
 func (r *release) check(ctx context.Context) error {
 	faults := []error{r.checkFiles(), r.checkSums(), r.checkChart(), r.checkManifest()}
 	for _, b := range r.binaries {
@@ -30,7 +30,7 @@ func (r *release) check(ctx context.Context) error {
 	return errors.Join(faults...)
 }
 
-// checkFiles finds what is missing and what is too much.
+// checkFiles finds missing and surplus files.
 func (r *release) checkFiles() error {
 	entries, err := os.ReadDir(r.out)
 	if err != nil {
@@ -48,7 +48,7 @@ func (r *release) checkFiles() error {
 	return nil
 }
 
-// checkSums does what `sha256sum --check` does, and demands a sum for every file.
+// checkSums verifies the checksums, and requires one for every file.
 func (r *release) checkSums() error {
 	list, err := os.ReadFile(r.path(r.checksum))
 	if err != nil {
@@ -98,8 +98,8 @@ func (r *release) checkBinary(ctx context.Context, b binary) error {
 	return r.checkVersion(ctx, b, path)
 }
 
-// checkVersion demands that the linker has put the version into a binary: there is nothing else in it, built like this, that
-// could hold it. What this machine can run also has to say it; plugins of kubectl have no common way to ask them.
+// checkVersion requires the version string in a binary; only the linker can have put it there. A binary that runs on this
+// machine must also print it. kubectl plugins are exempt from that, because they have no common flag for it.
 func (r *release) checkVersion(ctx context.Context, b binary, path string) error {
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -225,8 +225,7 @@ func fileInArchive(path, name string) ([]byte, error) {
 	}
 }
 
-// checkManifest demands what makes the manifest complete: the namespace first, the CRDs of the chart, and a Deployment of
-// this version.
+// checkManifest requires the namespace first, the chart's CRDs, and a Deployment of this version.
 func (r *release) checkManifest() error {
 	text, err := os.ReadFile(r.path(r.manifest))
 	if err != nil {

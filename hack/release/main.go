@@ -1,6 +1,5 @@
-// Command release builds what a release of KICK consists of: the commands as static binaries for every platform, a
-// CycloneDX SBOM for each of them, the packaged chart, the manifest it renders to, and checksums. Before it ends it reads
-// all of that back and checks that it is what it claims to be.
+// Command release builds a release of KICK: static binaries for every platform, a CycloneDX SBOM for each binary, the
+// packaged chart, its rendered manifest, and checksums. Then it reads the files back and checks them.
 //
 // It needs nothing but Go, Helm and cyclonedx-gomod, whose binaries it is given.
 package main
@@ -22,7 +21,7 @@ func main() {
 	flag.StringVar(&r.cyclonedx, "cyclonedx", "cyclonedx-gomod", "the cyclonedx-gomod command")
 	flag.StringVar(&r.chart, "chart", "charts/kick", "folder of the chart")
 	flag.StringVar(&r.commands, "commands", "cmd", "folder whose folders are the commands")
-	flag.StringVar(&r.out, "out", "dist", "folder to write to; what was in it is removed")
+	flag.StringVar(&r.out, "out", "dist", "output folder, which is emptied first")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	err := r.run(ctx)
@@ -55,13 +54,13 @@ func (r *release) run(ctx context.Context) error {
 		}
 	}
 	if err := r.check(ctx); err != nil {
-		return fmt.Errorf("what was built is not what it should be: %w", err)
+		return fmt.Errorf("check the release: %w", err)
 	}
 	fmt.Printf("%s: %d binaries, the chart and the manifest of version %s\n", r.out, len(r.binaries), r.version)
 	return nil
 }
 
-// plan decides what there will be, and makes room for it.
+// plan names the files of the release and empties the output folder.
 func (r *release) plan() error {
 	if !validVersion.MatchString(r.version) {
 		return fmt.Errorf("-version=%q is no version: it has to begin with a letter or a digit, have at most 63 characters, and "+

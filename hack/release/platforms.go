@@ -11,7 +11,7 @@ import (
 // platform is an operating system and an architecture, as Go names them.
 type platform struct{ os, arch string }
 
-// What runs in a cluster runs on Linux; what people run, they run on their own machines.
+// The manager runs on Linux. The plugin runs on users' own machines.
 var (
 	clusterPlatforms = []platform{{"linux", "amd64"}, {"linux", "arm64"}}
 	peoplePlatforms  = append([]platform{
@@ -68,15 +68,14 @@ func commandsIn(folder string) ([]string, error) {
 	return commands, nil
 }
 
-// validVersion is what can be the tag of an image and the value of a label.
+// validVersion matches versions that are valid both as an image tag and as a label value.
 var validVersion = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$`)
 
 // semver is the expression that semver.org suggests, without build metadata, which no tag of an image may have.
 var semver = regexp.MustCompile(`^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)` +
 	`(-((0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(\.(0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*))?$`)
 
-// chartVersion makes a version that Helm accepts: charts have semantic versions, without a leading v. What is between two
-// releases and known by its commit alone comes before all of them.
+// chartVersion returns a version that Helm accepts: semantic, without a leading v. A bare commit sorts before all releases.
 func chartVersion(version string) string {
 	if bare := strings.TrimPrefix(version, "v"); semver.MatchString(bare) {
 		return bare

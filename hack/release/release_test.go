@@ -99,7 +99,7 @@ func main() { fmt.Println(version) }
 // here is a binary that this machine can run.
 var here = binary{command: "manager", platform: platform{os: runtime.GOOS, arch: runtime.GOARCH}}
 
-// sample builds a small release, for this machine alone, as far as that takes no other tools, and stands in for those.
+// sample builds a small release for this machine. It fakes the output of Helm and cyclonedx-gomod.
 func sample(t *testing.T) *release {
 	t.Helper()
 	root := t.TempDir()
@@ -176,7 +176,7 @@ func writeArchive(t *testing.T, path, chart string) {
 	write(t, path, archive.String())
 }
 
-func TestTheCheckFindsWhatIsNotAsItClaims(t *testing.T) {
+func TestTheCheckFindsADamagedRelease(t *testing.T) {
 	r := sample(t)
 	replace := func(t *testing.T, file, before, after string) {
 		t.Helper()

@@ -99,7 +99,7 @@ func TestEveryValueHasAnEffect(t *testing.T) {
 	}
 }
 
-// canonical is what is rendered, in an order that does not change.
+// canonical returns the rendered objects in a stable order.
 func canonical(t *testing.T, values string) []string {
 	t.Helper()
 	var all []string
@@ -143,7 +143,7 @@ func merged(lower, upper map[string]any) map[string]any {
 	return all
 }
 
-// schemaNode is the part of a JSON schema that tells values from groups of them.
+// schemaNode is the part of a JSON schema that distinguishes values from groups.
 type schemaNode struct {
 	Default    any
 	Properties map[string]schemaNode

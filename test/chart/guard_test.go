@@ -29,7 +29,8 @@ func TestTheGuardKnowsTheAccountAndTheNamespaceOfTheRelease(t *testing.T) {
 		if !strings.Contains(guard.MatchConditions[0].Expression, account) {
 			t.Errorf("the guard is called for KICK itself, %s: %s", account, guard.MatchConditions[0].Expression)
 		}
-		if exempt := guard.NamespaceSelector.MatchExpressions[0].Values; !slices.Contains(exempt, namespace) || !slices.Contains(exempt, "kube-system") {
+		if exempt := guard.NamespaceSelector.MatchExpressions[0].Values; !slices.Contains(exempt, namespace) ||
+			!slices.Contains(exempt, "kube-system") {
 			t.Errorf("the guard leaves %q alone, want %q and kube-system among them", exempt, namespace)
 		}
 	})
@@ -47,9 +48,9 @@ func TestTheValuesOfTheGuard(t *testing.T) {
 	}
 }
 
-// Only restarts by hand are a matter of taste: nobody has to wait for KICK with a rollback, and what it could not check of a request
-// would count once it is back.
-func TestWhatHappensWhileNoReplicaAnswers(t *testing.T) {
+// Only the guard's failure policy is configurable. A rollback must never wait for KICK, and an unchecked request would
+// take effect when KICK returns.
+func TestFailurePoliciesOfTheWebhooks(t *testing.T) {
 	for values, guard := range map[string]admissionv1.FailurePolicyType{
 		"": admissionv1.Ignore,
 		`webhook: {guard: {failurePolicy: Ignore}}`: admissionv1.Ignore,
@@ -89,7 +90,7 @@ func TestTheGuardKeepsOutOfExcludedNamespaces(t *testing.T) {
 	}
 }
 
-func TestAGuardThatCannotBeIsRefused(t *testing.T) {
+func TestInvalidGuardValuesAreRefused(t *testing.T) {
 	for values, want := range map[string]string{
 		`webhook: {guard: {failurePolicy: Maybe}}`:       "/webhook/guard/failurePolicy",
 		`webhook: {guard: {exemptUsers: ["a,b"]}}`:       "/webhook/guard/exemptUsers/0",

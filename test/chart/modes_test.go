@@ -40,7 +40,7 @@ func path[T any](t *testing.T, u *unstructured.Unstructured, fields ...string) T
 	return typed
 }
 
-// What the API server trusts is a CA that no renewal of the serving certificate touches.
+// The API server trusts a CA that outlives each renewal of the serving certificate.
 func TestTheServingCertificateComesFromACAOfTheRelease(t *testing.T) {
 	eachRelease(t, func(t *testing.T, r release, all manifests) {
 		if strings.Contains(r.values, "issuerRef") {
@@ -122,7 +122,8 @@ func TestWithoutTheWebhookNothingOfItIsLeft(t *testing.T) {
 		}
 	}
 	d := only(t, all, anyOf[*appsv1.Deployment])
-	if pod := d.Spec.Template.Spec; len(pod.Volumes) > 0 || len(pod.Containers[0].VolumeMounts) > 0 || containerPort(d.Spec.Template, "webhook") != 0 {
+	if pod := d.Spec.Template.Spec; len(pod.Volumes) > 0 || len(pod.Containers[0].VolumeMounts) > 0 ||
+		containerPort(d.Spec.Template, "webhook") != 0 {
 		t.Errorf("the Pods still have the webhook's volume or port: %+v", pod)
 	}
 	if len(only(t, all, anyOf[*networkingv1.NetworkPolicy]).Spec.Ingress) != 1 {
@@ -190,7 +191,7 @@ func TestWithSomeNamespacesTheWebhooksAreCalledForThemOnly(t *testing.T) {
 	}
 }
 
-// Where the control planes of Argo CD are, KICK reads GitOps objects and what it needs to understand them, and nothing else.
+// In Argo CD's namespaces, KICK reads only GitOps objects and their settings.
 func TestWithSomeNamespacesArgoCDIsReadWhereItIs(t *testing.T) {
 	for name, test := range map[string]struct {
 		values, flag string
@@ -225,7 +226,7 @@ func TestWithSomeNamespacesArgoCDIsReadWhereItIs(t *testing.T) {
 	}
 }
 
-func TestMetricsAreForWhoMayReadThem(t *testing.T) {
+func TestMetricsNeedAuthorization(t *testing.T) {
 	for name, test := range map[string]struct {
 		values, address, auth string
 		served                bool
@@ -268,7 +269,8 @@ func TestPeopleGetTheirRightsFromTheClustersOwnRoles(t *testing.T) {
 				}
 			}
 			for _, rule := range role.Rules {
-				if overrides := slices.Contains(rule.Verbs, "override"); overrides != (name == "kick-override") || slices.Contains(rule.Verbs, "*") {
+				if overrides := slices.Contains(rule.Verbs, "override"); overrides != (name == "kick-override") ||
+					slices.Contains(rule.Verbs, "*") {
 					t.Errorf("grants %v", rule.Verbs)
 				}
 			}
@@ -276,7 +278,7 @@ func TestPeopleGetTheirRightsFromTheClustersOwnRoles(t *testing.T) {
 	}
 }
 
-// The webhook is what asks for the right to override.
+// Only the webhook checks the right to override.
 func TestWithoutTheWebhookEditingGivesNoRightToWriteRequests(t *testing.T) {
 	for values, want := range map[string]bool{"": true, `webhook: {enabled: false}`: false} {
 		role := only(t, standard(values).mustRender(t), func(r *rbacv1.ClusterRole) bool { return r.Name == "kick-edit" })
@@ -315,7 +317,7 @@ func TestTheNetworkPolicyOpensTheWebhookToAllAndTheMetricsToSome(t *testing.T) {
 		t.Errorf("peers by port: %v", open)
 	}
 	if !slices.Equal(spec.PolicyTypes, []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}) {
-		t.Errorf("it is about %v: what the Pods connect to was not to be restricted", spec.PolicyTypes)
+		t.Errorf("the policy types are %v, want no limit on egress", spec.PolicyTypes)
 	}
 }
 

@@ -83,13 +83,13 @@ func TestReadersOfTheMetricsMayReadNothingElse(t *testing.T) {
 		return slices.ContainsFunc(b.Subjects, func(s rbacv1.Subject) bool { return s.Name == "prometheus" && s.Namespace == "monitoring" })
 	})
 	role := only(t, all, func(r *rbacv1.ClusterRole) bool { return r.Name == binding.RoleRef.Name })
-	if len(role.Rules) != 1 || !slices.Equal(role.Rules[0].NonResourceURLs, []string{"/metrics"}) || !slices.Equal(role.Rules[0].Verbs, []string{"get"}) {
+	if len(role.Rules) != 1 || !slices.Equal(role.Rules[0].NonResourceURLs, []string{"/metrics"}) ||
+		!slices.Equal(role.Rules[0].Verbs, []string{"get"}) {
 		t.Errorf("%+v", role.Rules)
 	}
 }
 
-// exported are the metrics of the generated page, with their labels. That the page is that of the manager, a test on a
-// real manager shows.
+// exported returns the metrics of the generated page, with their labels. An integration spec compares that page with a real manager.
 func exported(t *testing.T) map[string][]string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/metrics.md")
@@ -176,7 +176,7 @@ func alerts(t *testing.T, values string) map[string]rulefmt.Rule {
 	return found
 }
 
-func TestAlertsAreAboutMetricsThatThereAre(t *testing.T) {
+func TestAlertsUseExistingMetrics(t *testing.T) {
 	metrics := exported(t)
 	for name, rule := range alerts(t, monitored) {
 		t.Run(name, func(t *testing.T) { expectExported(t, rule.Expr, metrics) })
@@ -301,7 +301,7 @@ func holds(t *testing.T, query, series string) bool {
 	return len(vector) > 0
 }
 
-func TestTheDashboardIsAboutMetricsThatThereAre(t *testing.T) {
+func TestTheDashboardUsesExistingMetrics(t *testing.T) {
 	all := standard(monitored).mustRender(t)
 	board := only(t, all, anyOf[*corev1.ConfigMap])
 	if board.Labels["grafana_dashboard"] != "1" {

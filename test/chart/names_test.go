@@ -48,7 +48,6 @@ func eachRelease(t *testing.T, test func(t *testing.T, r release, all manifests)
 	}
 }
 
-// C101.
 func TestTheAPIServerFindsAndTrustsTheWebhook(t *testing.T) {
 	eachRelease(t, func(t *testing.T, _ release, all manifests) {
 		registration := only(t, all, anyOf[*admissionv1.ValidatingWebhookConfiguration])
@@ -60,7 +59,7 @@ func TestTheAPIServerFindsAndTrustsTheWebhook(t *testing.T) {
 			t.Errorf("the CA is injected from %q, want the Certificate %q", ca, want)
 		}
 		if got, want := pod.Spec.Volumes[0].Secret.SecretName, field(t, certificate, "spec", "secretName"); got != want {
-			t.Errorf("the Pods mount Secret %q, want that of the Certificate, %q", got, want)
+			t.Errorf("the Pods mount Secret %q, want the Certificate's Secret %q", got, want)
 		}
 		manager := pod.Spec.Containers[0]
 		if dir := manager.VolumeMounts[0].MountPath; !slices.Contains(manager.Args, "--webhook-cert-dir="+dir) {

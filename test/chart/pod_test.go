@@ -84,7 +84,7 @@ func TestOneManagerAtATimeWithoutElection(t *testing.T) {
 	}
 }
 
-// A name of a user or group may hold what YAML reads as the end of a text. Cut off there, another one would be exempt.
+// A user or group name may hold characters that end a YAML string. A truncated name would exempt another user.
 func TestNamesReachTheManagerAsTheyAre(t *testing.T) {
 	d := deployment(t, `webhook: {guard: {exemptUsers: ["okta: anna"], exemptGroups: ["admins #2", "it's \"us\""]}}`)
 	for flag, want := range map[string]string{"--guard-exempt-users": "okta: anna", "--guard-exempt-groups": `admins #2,it's "us"`} {
@@ -95,8 +95,9 @@ func TestNamesReachTheManagerAsTheyAre(t *testing.T) {
 }
 
 func TestEveryFlagOfTheManagerHasAValue(t *testing.T) {
-	// Set by the chart, or about what only matters to a person at a terminal or one who measures, with extraArgs.
-	without := []string{"namespace", "pprof-bind-address", "service-account-name", "webhook-cert-dir", "version", "zap-devel", "zap-encoder", "zap-stacktrace-level", "zap-time-encoding", "kubeconfig"}
+	// These flags need no value. The chart sets them, or they serve debugging and measuring through extraArgs.
+	without := []string{"namespace", "pprof-bind-address", "service-account-name", "webhook-cert-dir", "version", "zap-devel",
+		"zap-encoder", "zap-stacktrace-level", "zap-time-encoding", "kubeconfig"}
 	args := deployment(t, `{watchNamespaces: [shop], gitOps: {argoCDLocalDestinations: [x]},
 		notifications: {allowedHosts: [x], allowedSecrets: [x/y]}, tracing: {endpoint: "http://x"},
 		webhook: {guard: {exemptUsers: [x], exemptGroups: [x]}}}`).Spec.Template.Spec.Containers[0].Args
@@ -130,7 +131,7 @@ func managerFlags(t *testing.T) []string {
 	return flags
 }
 
-func TestWhatIsAddedComesLastAndWhatTheChartNeedsStays(t *testing.T) {
+func TestExtraValuesComeLastAndKeepTheChartsOwn(t *testing.T) {
 	d := deployment(t, `
 extraArgs: [--zap-encoder=console]
 extraEnv: [{name: GODEBUG, value: x509=1}]

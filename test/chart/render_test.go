@@ -1,4 +1,5 @@
-// Package chart renders charts/kick with Helm's own engine and checks what comes out, without a cluster.
+// Package chart renders charts/kick with Helm's own engine and checks the output, without a cluster. It is a separate
+// module, which keeps Helm and Prometheus out of KICK's dependencies.
 //
 // It is a module of its own because of Helm's many dependencies. The chart lies outside the module, so
 // go test does not see it change: run with -count=1.
@@ -100,7 +101,7 @@ func (r release) mustRender(t *testing.T) manifests {
 	return all
 }
 
-// strict decodes what Kubernetes has a type for.
+// strict decodes the kinds that Kubernetes has types for.
 var strict = sync.OnceValue(func() runtime.Decoder {
 	types := runtime.NewScheme()
 	utilruntime.Must(scheme.AddToScheme(types))
@@ -142,7 +143,7 @@ func only[T any](t *testing.T, all manifests, match func(T) bool) T {
 
 func anyOf[T any](T) bool { return true }
 
-// named returns the one object of a kind that Kubernetes does not know whose name ends like this.
+// named returns the only custom resource of a kind whose name has the suffix.
 func named(t *testing.T, all manifests, kind, suffix string) *unstructured.Unstructured {
 	t.Helper()
 	return only(t, all, func(u *unstructured.Unstructured) bool {

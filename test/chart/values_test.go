@@ -60,20 +60,22 @@ func TestAWrongValueFailsTheInstall(t *testing.T) {
 	}
 }
 
-func TestWhatCannotWorkIsRefusedInOneSentence(t *testing.T) {
+func TestUnworkableValuesAreRefusedInOneSentence(t *testing.T) {
 	tests := map[string]struct {
 		release release
 		want    string
 	}{
 		"no cert-manager": {release{noCertManager: true}, "does not serve cert-manager.io/v1"},
 		"readers of open metrics": {
-			release{values: `metrics: {access: Anyone, readers: [{name: a, namespace: b}]}`}, "metrics.readers is about metrics.access: Authorized",
+			release{values: `metrics: {access: Anyone, readers: [{name: a, namespace: b}]}`},
+			"metrics.readers is about metrics.access: Authorized",
 		},
 		"a monitor of no metrics": {
 			release{values: `metrics: {access: None, serviceMonitor: {enabled: true}}`}, "metrics.serviceMonitor.enabled needs metrics",
 		},
 		"alerts about no metrics, of which one would fire for ever": {
-			release{values: `{watchNamespaces: [shop], metrics: {prometheusRule: {enabled: true}}}`}, "metrics.prometheusRule.enabled needs metrics",
+			release{values: `{watchNamespaces: [shop], metrics: {prometheusRule: {enabled: true}}}`},
+			"metrics.prometheusRule.enabled needs metrics",
 		},
 		"two leaders": {
 			release{values: `leaderElection: {enabled: false}`}, "replicas: 2 needs leaderElection.enabled: true",

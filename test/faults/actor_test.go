@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/test/internal/poll"
 )
 
-// tally counts what an actor did.
+// tally counts an actor's actions.
 type tally struct{ edits, shared, scalings, rollouts, deletions, windows int }
 
 func (s *tally) add(other tally) {
@@ -40,8 +40,8 @@ type actor struct {
 	value int
 	// last is the last edit of each source; the shared one's is under its name.
 	last map[string]edit
-	// permitted is how many stamps each workload may have: one for each change of its sources, but one only for all of
-	// those that were on record before the window opened.
+	// permitted is the most stamps that each workload may have. Each change allows one stamp, but all changes recorded before
+	// the window opened share one.
 	permitted map[string]int
 	did       tally
 	failed    error
@@ -85,7 +85,7 @@ func newActors(t *testing.T, seed uint64) []*actor {
 // act does one thing after the other until the time is over, and leaves the window open.
 func (a *actor) act(ctx context.Context) {
 	for ctx.Err() == nil {
-		// What has begun is finished, however late that is.
+		// An action that has begun finishes, even after the deadline.
 		if err := a.one(context.WithoutCancel(ctx)); err != nil {
 			a.failed = fmt.Errorf("in %s: %w", a.namespace, err)
 			return
@@ -216,7 +216,8 @@ func (a *actor) schedule(ctx context.Context, windows ...v1alpha1.Window) error 
 			return err
 		}
 		if policy.Status.ObservedGeneration < written {
-			return fmt.Errorf("the policy of %s is observed at generation %d, not %d", a.namespace, policy.Status.ObservedGeneration, written)
+			return fmt.Errorf("the policy of %s is observed at generation %d, not %d", a.namespace, policy.Status.ObservedGeneration,
+				written)
 		}
 		return nil
 	})

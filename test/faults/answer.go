@@ -28,7 +28,7 @@ func (s *stream) WriteHeader(code int) {
 	s.ResponseWriter.WriteHeader(code)
 }
 
-// Write holds back what comes during a partition, and what a mute watch brings.
+// Write blocks during a partition, and while the watch is mute.
 func (s *stream) Write(data []byte) (int, error) {
 	if err := s.proxy.await(s.context); err != nil {
 		return 0, err
@@ -44,7 +44,7 @@ func (s *stream) Write(data []byte) (int, error) {
 // Unwrap lets http.ResponseController flush.
 func (s *stream) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
-// firstLull is how long a watch is silent when the API server has sent what there is.
+// firstLull is the silence after which a watch has sent all existing objects.
 const firstLull = 300 * time.Millisecond
 
 // cutHalf sends the first half of an answer and breaks the connection.
@@ -64,7 +64,7 @@ func (p *Proxy) cutHalf(w http.ResponseWriter, request *http.Request) {
 	reset(w)
 }
 
-// discarder takes an answer that nobody is to see, or not all of it.
+// discarder buffers an answer that the manager must not see in full.
 type discarder struct {
 	header http.Header
 	body   []byte

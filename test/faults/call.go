@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// Call is a kind of request to the API server, as far as faults tell them apart.
+// Call is a kind of request to the API server. Faults select requests by it.
 type Call struct {
 	Verb     string
 	Resource string // with the subresource after a slash
@@ -23,7 +23,7 @@ type Call struct {
 // String is the call without the namespace.
 func (c Call) String() string { return c.Verb + " " + c.Resource }
 
-// Is reports whether a call is of the kind of another, in which an empty field stands for anything.
+// Is reports whether a call matches a pattern. An empty field of the pattern matches anything.
 func (c Call) Is(kind Call) bool {
 	return (kind.Verb == "" || kind.Verb == c.Verb) && (kind.Resource == "" || kind.Resource == c.Resource) &&
 		(kind.Concerns == "" || kind.Concerns == c.Concerns)
@@ -31,7 +31,7 @@ func (c Call) Is(kind Call) bool {
 
 const ledgers = "kickledgers"
 
-// callOf reads what a request is about from its path, and for a new ledger from its body.
+// callOf classifies a request by its path, and a new ledger by the body.
 func callOf(request *http.Request) Call {
 	path := strings.Split(strings.Trim(request.URL.Path, "/"), "/")
 	skip := map[string]int{"api": 2, "apis": 3}[path[0]]
@@ -121,7 +121,7 @@ func (n Nth) String() string {
 	return fmt.Sprintf("%s #%d", n.Call, n.N)
 }
 
-// numbered gives each of a sequence of calls its number among those of its kind.
+// numbered numbers the calls of each kind.
 func numbered(calls []Call) []Nth {
 	var list []Nth
 	seen := map[Call]int{}

@@ -49,7 +49,7 @@ func TestTheClockOfTheManagerIsWrong(t *testing.T) {
 	}
 }
 
-// wronglyClocked starts the only manager of a test, and returns what sets its clock wrong.
+// wronglyClocked starts the only manager of a test, and returns a function that skews its clock.
 func wronglyClocked(t *testing.T) (*Manager, func(offset string)) {
 	t.Helper()
 	file := t.TempDir() + "/clock"
@@ -64,8 +64,7 @@ func wronglyClocked(t *testing.T) (*Manager, func(offset string)) {
 // clockEnv names a file that holds by how much the clock of a manager is wrong.
 const clockEnv = "KICK_TEST_CLOCK"
 
-// The windows are judged by the API server's clock: when that of the manager's node is set forward while a request waits,
-// nothing comes early, and when it is set back nothing comes late.
+// KICK judges windows by the API server's clock. A jump of the manager's clock makes no restart early or late.
 func TestTheClockJumpsWhileARequestWaitsForItsWindow(t *testing.T) {
 	m, set := wronglyClocked(t)
 	f := newFleet(t, 2)
@@ -149,8 +148,8 @@ func TestTheClockJumpsWhileARequestWaitsForQuiet(t *testing.T) {
 // nodeClockOffsets are errors of the clock of a node that are found in the field.
 var nodeClockOffsets = []string{"2m", "-2m"}
 
-// The kubelet dates the start of a container by the clock of its node. A change after the start, which that clock puts
-// before it, is not lost; what a Pod does carry costs no restart either.
+// The kubelet dates a container's start by its node's clock. A wrong clock must neither hide a later change nor cause a
+// restart for an earlier change.
 func TestTheClockOfANodeIsWrong(t *testing.T) {
 	m := alone(t)
 	for _, offset := range nodeClockOffsets {
@@ -166,7 +165,7 @@ func TestTheClockOfANodeIsWrong(t *testing.T) {
 				f.change(t, f.names...)
 				f.check(t)
 			}
-			// With KICK away, what changed before a Pod was made is carried, and what changed after it is not.
+			// While KICK is down, a Pod carries the changes made before its creation, and no later change.
 			m.Stop()
 			nextSecond()
 			f.change(t, f.names...)

@@ -139,7 +139,7 @@ func (c consumer) request(ctx context.Context) (*v1alpha1.KickRequest, error) {
 	return found, k8s.Get(ctx, client.ObjectKey{Namespace: c.namespace, Name: request.Name(c.kind, c.name)}, found)
 }
 
-// record reads what the ledger holds of the source.
+// record reads the source's record in the ledger.
 func (c consumer) record(ctx context.Context) (*v1alpha1.SourceRecord, error) {
 	ledger, err := ledgerOf(ctx, c.namespace)
 	if err != nil {
@@ -153,7 +153,7 @@ func (c consumer) record(ctx context.Context) (*v1alpha1.SourceRecord, error) {
 	return nil, fmt.Errorf("the ledger %s has no record of %s %s", c.namespace, c.sourceKind, c.source)
 }
 
-// generation counts the versions of the workload's spec: where nobody else changes it, each stamp is one.
+// generation counts the versions of the workload's spec. Each stamp adds one.
 func (c consumer) generation(ctx context.Context) (int64, error) {
 	found, err := c.read(ctx)
 	if err != nil {

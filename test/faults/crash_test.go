@@ -90,7 +90,10 @@ func TestCrashMatrixOfAPolicyEdit(t *testing.T) {
 			if err := changeSource(ctx, namespace, round); err != nil {
 				return err
 			}
-			return poll.Until(ctx, patience, func() error { return waiting(ctx, reading(namespace, "web", "db"), v1alpha1.ReasonPolicySuspended) })
+			return poll.Until(ctx, patience, func() error {
+				return waiting(ctx, reading(namespace, "web", "db"),
+					v1alpha1.ReasonPolicySuspended)
+			})
 		},
 		trigger: func(ctx context.Context, namespace string, _ int) error { return suspend(ctx, namespace, false) },
 		settled: webSucceeded,
@@ -118,7 +121,8 @@ func TestCrashMatrixOfARequestThatIsDeletedAfterItsTime(t *testing.T) {
 			if round > 1 {
 				return nil
 			}
-			if err := create(ctx, secret(namespace, "db", "before"), deployment(namespace, "web", "db"), everything(namespace)); err != nil {
+			if err := create(ctx, secret(namespace, "db", "before"), deployment(namespace, "web", "db"),
+				everything(namespace)); err != nil {
 				return err
 			}
 			return poll.Until(ctx, patience, func() error { return deleted(ctx, namespace) })
@@ -147,7 +151,7 @@ func deleted(ctx context.Context, namespace string) error {
 	return reading(namespace, "web", "db").running(ctx, d.Spec.Template.Annotations[v1alpha1.RestartedAtAnnotation])
 }
 
-// refusing is an admission policy that lets nobody create the request of one workload.
+// refusing is an admission policy that forbids creating the request of one workload.
 func refusing(namespace, name string) []client.Object {
 	fail := admissionv1.Fail
 	policy := &admissionv1.ValidatingAdmissionPolicy{

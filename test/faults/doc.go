@@ -1,6 +1,6 @@
-// Package faults breaks things around the manager and looks at what is left: it runs the manager as a process that
-// reaches the API server through a proxy, which fails, delays, cuts and withholds requests on demand, and which kills the
-// manager at the very request it is told to.
+// Package faults injects faults around the manager and checks the outcome. The manager runs as a process and reaches the
+// API server through a proxy. The proxy fails, delays, cuts and withholds requests, and can kill the manager at a chosen
+// request.
 //
 // The ordinary run takes a fair sample of each matrix, with -short a small one. KICK_TEST_FULL=1 takes all of it.
 //

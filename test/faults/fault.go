@@ -1,9 +1,9 @@
 package faults
 
-// Fault is what happens to a request.
+// Fault is a way to break a request.
 type Fault string
 
-// The faults. Those "after" happen when the API server has acted and its answer is on the way.
+// The faults. An "after" fault happens when the API server has acted and its answer is on the way.
 const (
 	KillBefore  Fault = "kill before"
 	KillAfter   Fault = "kill after"
@@ -16,12 +16,11 @@ const (
 	Delay       Fault = "delay"
 	// Hold withholds the request until its plan is released, and then passes it on, however old it is.
 	Hold Fault = "hold"
-	// CutHalf breaks the answer off after half of what the API server sends at first. On a watch that is what it sends
-	// of the objects that exist.
+	// CutHalf breaks the answer off in the middle. On a watch, it cuts the initial list of objects.
 	CutHalf Fault = "cut half way"
 )
 
-// Faults are those that fit every call.
+// Faults lists the faults that fit every call.
 var Faults = []Fault{KillBefore, KillAfter, Fail500, Fail409, Fail403, Fail429, ResetBefore, ResetAfter, Delay}
 
 // kills reports whether the fault ends the manager.

@@ -16,7 +16,7 @@ import (
 // gitOpsKinds is where the stand-ins for the kinds of Argo CD and Flux are.
 const gitOpsKinds = "../integration/testdata/gitops"
 
-// The kinds of the GitOps tools that own workloads, and what one of Argo CD's belongs to.
+// The GitOps kinds that own workloads, and Argo CD's projects.
 var (
 	applications   = schema.GroupVersionKind{Group: "argoproj.io", Version: "v1alpha1", Kind: "Application"}
 	projects       = schema.GroupVersionKind{Group: "argoproj.io", Version: "v1alpha1", Kind: "AppProject"}

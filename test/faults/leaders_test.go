@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// quorum is a number of replicas of which one leads. One that ends by itself is started again, as a kubelet does: on a
-// slow machine a leader may lose its lease at any time.
+// quorum is a set of replicas with one leader. Like a kubelet, it restarts a replica that exits: on a slow machine a
+// leader may lose its lease at any time.
 type quorum struct {
 	replicas []*Manager
 
@@ -48,7 +48,7 @@ func newQuorum(t *testing.T, size int) *quorum {
 	return q
 }
 
-// revive starts what has ended and is not to fail now.
+// revive restarts the replicas that have exited, unless the test wants them down.
 func (q *quorum) revive() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -67,7 +67,7 @@ func (q *quorum) fail(m *Manager, fails bool) {
 	q.failing[m] = fails
 }
 
-// What the log of a replica says of its lead.
+// A replica logs these messages about its leadership.
 const (
 	leadTaken = "Successfully acquired lease"
 	leadLost  = "the lead is lost, beginning anew"
@@ -92,12 +92,12 @@ func (q *quorum) leader(t *testing.T, except *Manager) *Manager {
 				return nil
 			}
 		}
-		return errors.New("nobody leads")
+		return errors.New("no replica leads")
 	})
 	return leader
 }
 
-// standsBy waits until a former leader that lives has begun anew, and would take over from the present one.
+// standsBy waits until a former leader is a candidate again.
 func (q *quorum) standsBy(t *testing.T, m *Manager) {
 	t.Helper()
 	eventually(t, func() error {
@@ -111,7 +111,7 @@ func (q *quorum) standsBy(t *testing.T, m *Manager) {
 	}
 }
 
-// wrote lists the writes that the API server has accepted from a manager, but for its leases and events.
+// wrote lists a manager's accepted writes, except leases and events.
 func wrote(exchanges []Exchange) []string {
 	var writes []string
 	for _, e := range exchanges {
@@ -180,7 +180,7 @@ func TestALeaderThatFails(t *testing.T) {
 	}
 }
 
-// Where there is no other replica nobody takes over, and a container that ended would be kept away by its kubelet.
+// The only replica must not exit: no other replica takes over, and the kubelet's back-off would keep it down.
 func TestTheOnlyReplicaAwaitsTheAPIServer(t *testing.T) {
 	m := prepare(t, token, "manager")
 	awaits := func(since int64) {
@@ -220,8 +220,7 @@ func TestTheOnlyReplicaAwaitsTheAPIServer(t *testing.T) {
 	}
 }
 
-// The hardest case of all: the leader is stopped with its write on the wire, somebody else takes over and does the work,
-// and then the old write arrives.
+// The leader is paused with a write on the wire. Another replica takes over and does the work. Then the old write arrives.
 func TestAWriteOfAFormerLeaderArrivesLate(t *testing.T) {
 	q := newQuorum(t, 2)
 	q.leader(t, nil)
@@ -266,8 +265,7 @@ func TestAWriteOfAFormerLeaderArrivesLate(t *testing.T) {
 	}
 }
 
-// A replica that was left behind knows of a restart that it could not write, and not that somebody has gone on since. Then it must
-// not write that restart any more.
+// A former leader remembers a restart that it could not write. It must drop that restart once another replica has advanced the request.
 func TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn(t *testing.T) {
 	m := alone(t)
 	f := newFleet(t, 1)

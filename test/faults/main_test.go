@@ -70,7 +70,8 @@ func boot(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	bed, err = testbed.Start(ctx, testbed.Options{Dir: filepath.Join(dir, "bed"), Binaries: binaries, Stages: []string{wrongNode}, Out: os.Stdout})
+	bed, err = testbed.Start(ctx, testbed.Options{Dir: filepath.Join(dir, "bed"), Binaries: binaries, Stages: []string{wrongNode},
+		Out: os.Stdout})
 	if err != nil {
 		return err
 	}
@@ -162,7 +163,7 @@ func tokenOf(ctx context.Context, account *corev1.ServiceAccount) (string, error
 	return request.Status.Token, nil
 }
 
-// roleName is that of the manager's Role and of its ClusterRole.
+// roleName names the manager's Role and ClusterRole.
 const roleName = "kick-manager"
 
 // newReplica prepares a manager for one test, and starts it.
@@ -188,7 +189,8 @@ func prepare(t *testing.T, token, name string, arguments ...string) *Manager {
 		t.Fatal("run `make faults`, which builds bin/manager-faults:", err)
 	}
 	m, err := NewManager(ManagerOptions{
-		Name: strings.ReplaceAll(t.Name(), "/", "-") + "-" + name, Path: path, Dir: logs, Server: bed.RESTConfig(), Token: token, Arguments: arguments,
+		Name: strings.ReplaceAll(t.Name(), "/", "-") + "-" + name, Path: path, Dir: logs, Server: bed.RESTConfig(), Token: token,
+		Arguments: arguments,
 	})
 	must(t, err)
 	t.Cleanup(func() {

@@ -42,10 +42,10 @@ type Manager struct {
 // ManagerOptions say how to run a replica.
 type ManagerOptions struct {
 	Name, Path, Dir string
-	// Server is the access to the API server; Token that of the manager's service account.
+	// Server leads to the API server. Token belongs to the manager's service account.
 	Server *rest.Config
 	Token  string
-	// Arguments beside those about ports and paths.
+	// Arguments are added to the flags for ports and paths.
 	Arguments []string
 }
 
@@ -152,7 +152,7 @@ func (m *Manager) probe(ctx context.Context, path string) error {
 	return loopback.Probe(ctx, "http://"+m.probes+path+"?verbose=1", nil)
 }
 
-// Logged returns what the manager has written since an offset that LogSize gave.
+// Logged returns the manager's log from an offset that LogSize gave.
 func (m *Manager) Logged(since int64) string {
 	content, err := os.ReadFile(m.Log)
 	if err != nil || int64(len(content)) < since {

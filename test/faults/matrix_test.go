@@ -78,7 +78,7 @@ func runMatrix(t *testing.T, of scenario) {
 	}
 }
 
-// enumerate reads the calls of the scenario from the audit log: those that each of two undisturbed runs makes.
+// enumerate runs the scenario twice without faults, and returns the audited calls that both runs make.
 func (m *matrix) enumerate() {
 	m.t.Helper()
 	var runs [2][]Nth
@@ -139,7 +139,7 @@ func (m *matrix) try(lanes int, suits func(Fault) bool) {
 	all.Wait()
 }
 
-// every tells of how many cells of the matrix one is tried.
+// every returns the sampling stride: one cell in that many is tried.
 func every() int {
 	switch {
 	case full():
@@ -193,7 +193,7 @@ func (m *matrix) next(l *lane) *lane {
 	return &lane{namespace: newNamespace(m.t), round: 1}
 }
 
-// once runs the scenario and returns what is wrong with its end. A manager that the plan has killed is started again.
+// once runs the scenario and checks its outcome. It restarts a manager that the plan killed.
 func (m *matrix) once(l *lane, plan *Plan) error {
 	ctx := m.t.Context()
 	if err := m.of.prepare(ctx, l.namespace, l.round); err != nil {

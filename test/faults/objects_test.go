@@ -114,12 +114,12 @@ func requestOf(ctx context.Context, namespace, name string) (*v1alpha1.KickReque
 	return reading(namespace, name, "").request(ctx)
 }
 
-// recordOf reads what the ledger holds of a Secret.
+// recordOf reads a Secret's record in the ledger.
 func recordOf(ctx context.Context, namespace, name string) (*v1alpha1.SourceRecord, error) {
 	return reading(namespace, "", name).record(ctx)
 }
 
-// generationOf counts the versions of a Deployment's spec, which here nobody but KICK changes: each stamp is one.
+// generationOf counts the versions of a Deployment's spec. Only KICK changes it here, so each stamp adds one.
 func generationOf(ctx context.Context, namespace, name string) (int64, error) {
 	return reading(namespace, name, "").generation(ctx)
 }
@@ -181,7 +181,7 @@ func startFleet(t *testing.T, namespace string, size int, member func(int) consu
 	return f
 }
 
-// change gives the sources of some of the fleet a new value; each of those has to get one more stamp.
+// change rewrites the sources of the named workloads, and expects one more stamp on each.
 func (f *fleet) change(t *testing.T, names ...string) {
 	t.Helper()
 	f.changeThrough(t, k8s, names...)
@@ -230,8 +230,7 @@ func (f *fleet) stampsAre(t *testing.T) {
 	}
 }
 
-// nextSecond returns in the second after the present one: the API server dates in whole seconds, and what follows is to
-// be dated later than what went before.
+// nextSecond waits for the next second. The API server dates in whole seconds, so the next write then has a later date.
 func nextSecond() {
 	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 }

@@ -23,7 +23,7 @@ const delayBy = 700 * time.Millisecond
 
 // Proxy stands between one manager and the API server.
 type Proxy struct {
-	// URL that the manager is to use; Certificate is what it has to trust for that.
+	// The manager connects to URL and trusts Certificate.
 	URL         string
 	Certificate []byte
 
@@ -62,7 +62,7 @@ type Plan struct {
 // Fired reports whether the request came and the fault has happened.
 func (p *Plan) Fired() bool { return p.fired.Load() }
 
-// NewProxy starts a proxy in front of the API server that config leads to. The credentials are those of its client.
+// NewProxy starts a proxy in front of the API server in config. The proxy forwards its client's credentials.
 func NewProxy(config *rest.Config) (*Proxy, error) {
 	transport, err := rest.TransportFor(&rest.Config{Host: config.Host, TLSClientConfig: config.TLSClientConfig})
 	if err != nil {
@@ -93,7 +93,7 @@ func NewProxy(config *rest.Config) (*Proxy, error) {
 // Close ends the proxy and every connection.
 func (p *Proxy) Close() { _ = p.server.Close() }
 
-// KillWith sets what ends the manager, and returns when it has ended.
+// KillWith sets the function that kills the manager. That function must block until the manager is gone.
 func (p *Proxy) KillWith(kill func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -119,8 +119,7 @@ func (p *Proxy) Disarm(plan *Plan) {
 	}
 }
 
-// Partition withholds every request and everything that watches bring, until Heal. What has been withheld goes on
-// then, unless the manager has given it up.
+// Partition withholds all requests and watch events until Heal. They then go on, unless the manager has cancelled them.
 func (p *Proxy) Partition() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -138,7 +137,7 @@ func (p *Proxy) Heal() {
 	}
 }
 
-// Mute withholds what watches bring of a resource, until it is called with the empty string.
+// Mute withholds the watch events of a resource. The empty string ends that.
 func (p *Proxy) Mute(resource string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

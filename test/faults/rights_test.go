@@ -29,13 +29,13 @@ func acted(ctx context.Context, fleets []*fleet) error {
 	return nil
 }
 
-// tried is a manager and the workloads by which it is seen whether it does what it owes.
+// tried is a manager with workloads that show whether it works.
 type tried struct {
 	m      *Manager
 	fleets []*fleet
 }
 
-// newTried starts a manager and has it settle on workloads of every kind and of every owner.
+// newTried waits until a manager has adopted workloads of every kind and every owner.
 func newTried(t *testing.T, m *Manager) *tried {
 	t.Helper()
 	must(t, m.Start())
@@ -62,7 +62,7 @@ func (w *tried) check(t *testing.T) {
 	}
 }
 
-// Without a right KICK either works, or says what it lacks; and when it has the right again it does what it owes.
+// Without a right, KICK either works or names the missing right. It catches up when the right returns.
 func TestARightIsMissing(t *testing.T) {
 	installGitOps(t)
 	m := newReplica(t, "manager")
@@ -98,7 +98,7 @@ func TestARightIsMissing(t *testing.T) {
 // narrow is an account that has the manager's rights in some namespaces only, as with the chart's watchNamespaces.
 const narrow = "kick-narrow"
 
-// narrowly gives the account rights in a namespace: those of the ClusterRole.
+// narrowly gives the account the ClusterRole's rights in one namespace.
 func narrowly(t *testing.T, namespace string) *rbacv1.Role {
 	t.Helper()
 	wide := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}}
@@ -117,10 +117,10 @@ func binding(meta metav1.ObjectMeta, role string) *rbacv1.RoleBinding {
 	}
 }
 
-// narrowed is a manager that works in some namespaces only, in each of which it can be made to lack something, but for one.
+// narrowed is a manager that watches some namespaces. A test can take rights away in all of them except one.
 type narrowed struct {
 	m *Manager
-	// roles are those by which the manager has its rights where a fleet is lacking them.
+	// roles grant the manager's rights in the namespaces that lose rights.
 	roles   []*rbacv1.Role
 	lacking []*fleet
 	others  *fleet
@@ -129,7 +129,7 @@ type narrowed struct {
 // together is in how many namespaces something is lacking at the same time.
 const together = 4
 
-// newNarrowed starts such a manager and has it settle on the workloads there.
+// newNarrowed starts such a manager and waits until it has adopted the workloads.
 func newNarrowed(t *testing.T, credentials, name string) *narrowed {
 	t.Helper()
 	w := &narrowed{}
@@ -139,7 +139,8 @@ func newNarrowed(t *testing.T, credentials, name string) *narrowed {
 		w.roles = append(w.roles, narrowly(t, namespace))
 		watched = append(watched, namespace)
 	}
-	w.m = newReplicaAs(t, credentials, name, "--leader-elect=false", "--metrics-auth=false", "--watch-namespaces="+strings.Join(watched, ","))
+	w.m = newReplicaAs(t, credentials, name, "--leader-elect=false", "--metrics-auth=false",
+		"--watch-namespaces="+strings.Join(watched, ","))
 	for _, namespace := range watched[:together] {
 		w.lacking = append(w.lacking, newMixedFleet(t, namespace))
 	}
@@ -147,9 +148,8 @@ func newNarrowed(t *testing.T, credentials, name string) *narrowed {
 	return w
 }
 
-// A right that is taken away in one namespace, while KICK works, is told; the other namespaces go on; and when it comes
-// back everything is done that was owed, without a restart of KICK. Several are taken at the same time, each in another
-// namespace.
+// KICK reports a right that it loses in one namespace, and goes on in the other namespaces. It catches up without a
+// restart when the right returns. The test takes several rights at once, each in another namespace.
 func TestARightIsTakenAwayInOneNamespace(t *testing.T) {
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: ownNamespace, Name: narrow}}
 	must(t, create(t.Context(), account, binding(metav1.ObjectMeta{Namespace: ownNamespace, Name: "kick-narrow-own"}, roleName)))
@@ -184,7 +184,7 @@ func TestARightIsTakenAwayInOneNamespace(t *testing.T) {
 	t.Logf("took rights of %d away; nothing asked for these meanwhile: %s", count, strings.Join(needless, ", "))
 }
 
-// lack takes a right away in each of some namespaces, and gives them back. It returns what nothing asked for meanwhile.
+// lack takes one right away in each namespace and gives them back. It returns the rights that KICK did not use meanwhile.
 func (w *narrowed) lack(t *testing.T, missing []right) (needless []string) {
 	t.Helper()
 	var giveBack []func()
@@ -215,11 +215,10 @@ func (w *narrowed) lack(t *testing.T, missing []right) (needless []string) {
 	return needless
 }
 
-// starting is what the manager logs once in its life.
+// The manager logs starting once per process.
 const starting = `"msg":"starting"`
 
-// A manager that is started without the rights to read something does not give up: it says what it lacks, is not ready, and
-// begins by itself when it has the rights.
+// A manager that starts without read rights names them and stays unready. It begins to work when it gets the rights.
 func TestRightsAreMissingFromTheStart(t *testing.T) {
 	m := newReplica(t, "manager")
 	f := newMixedFleet(t, newNamespace(t))
@@ -252,8 +251,7 @@ func TestRightsAreMissingFromTheStart(t *testing.T) {
 	}
 }
 
-// withhold gives a role the rules it had, but for the rights to list and to watch some resources, and returns once the API
-// server knows.
+// withhold removes list and watch on some resources from a role's rules, and waits until the API server enforces that.
 func withhold(t *testing.T, role *rbacv1.ClusterRole, rules []rbacv1.PolicyRule, whole []right, resources ...string) {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
@@ -272,7 +270,7 @@ func withhold(t *testing.T, role *rbacv1.ClusterRole, rules []rbacv1.PolicyRule,
 	}
 }
 
-// lacks waits until the manager has said that it may not list some resources, and that it is not ready.
+// lacks waits until the manager logs that it may not list the resources, and is unready.
 func lacks(t *testing.T, m *Manager, log int64, whole []right, resources ...string) {
 	t.Helper()
 	for _, r := range whole {

@@ -23,7 +23,7 @@ import (
 // right is one verb on one resource in one rule of a role.
 type right struct {
 	role client.Object // *rbacv1.ClusterRole or *rbacv1.Role
-	// user is who has the role.
+	// user holds the role.
 	user                  string
 	rule                  int
 	names                 []string
@@ -64,17 +64,17 @@ func rightsIn(t *testing.T, user string, role client.Object) []right {
 	return all
 }
 
-// sampled reports whether the i-th right belongs to what the ordinary run takes away.
+// sampled reports whether this run takes the i-th right away.
 func sampled(i, stride int) bool { return full() || i%stride == 0 }
 
-// without are the rules but for the right.
+// without returns the rules without the right.
 func (r right) without(rules []rbacv1.PolicyRule) []rbacv1.PolicyRule {
 	return less(rules, func(rule int, group, resource, verb string) bool {
 		return rule == r.rule && group == r.group && resource == r.resource && verb == r.verb
 	})
 }
 
-// less are some rules but for what is dropped from them.
+// less returns the rules without the rights that drop selects.
 func less(rules []rbacv1.PolicyRule, drop func(rule int, group, resource, verb string) bool) []rbacv1.PolicyRule {
 	var rest []rbacv1.PolicyRule
 	for i, rule := range rules {
@@ -92,7 +92,7 @@ func less(rules []rbacv1.PolicyRule, drop func(rule int, group, resource, verb s
 	return rest
 }
 
-// take removes a right and returns, once the API server knows, what gives it back.
+// take removes a right and waits until the API server enforces that. The returned function restores the right.
 func (r right) take(t *testing.T) (giveBack func()) {
 	t.Helper()
 	var whole []rbacv1.PolicyRule
@@ -121,7 +121,7 @@ func (r right) take(t *testing.T) (giveBack func()) {
 	return giveBack
 }
 
-// is reports why the API server does not yet allow, or refuse, what the right is about.
+// is returns an error until the API server allows or refuses the right as expected.
 func (r right) is(ctx context.Context, allowed bool) error {
 	resource, subresource, _ := strings.Cut(r.resource, "/")
 	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
@@ -170,17 +170,18 @@ func (r right) named(ctx context.Context, log string, fleets []*fleet) bool {
 	return false
 }
 
-// refused counts how often the API server has refused what the right is about.
+// refused counts the requests that the API server refused for lack of the right.
 func (r right) refused(since testbed.AuditMark) (int, error) {
 	resource, subresource, _ := strings.Cut(r.resource, "/")
-	return bed.Audit().Count(testbed.AuditFilter{User: r.user, From: since, Verb: r.verb, Resource: resource, Match: func(e testbed.AuditEvent) bool {
-		return e.Code == http.StatusForbidden && e.Group == r.group && e.Subresource == subresource &&
-			(r.role.GetNamespace() == "" || e.Namespace == r.role.GetNamespace())
-	}})
+	return bed.Audit().Count(testbed.AuditFilter{User: r.user, From: since, Verb: r.verb, Resource: resource,
+		Match: func(e testbed.AuditEvent) bool {
+			return e.Code == http.StatusForbidden && e.Group == r.group && e.Subresource == subresource &&
+				(r.role.GetNamespace() == "" || e.Namespace == r.role.GetNamespace())
+		}})
 }
 
-// told waits until KICK either has done what is to be done, or has been refused and says so, and fails if a refusal is
-// told nowhere. It returns whether there was one.
+// told waits until KICK has done its work or has reported a refusal. An unreported refusal fails the test. The result is
+// true after a refusal.
 func (r right) told(t *testing.T, m *Manager, since testbed.AuditMark, log int64, fleets ...*fleet) bool {
 	t.Helper()
 	eventually(t, func() error {
@@ -198,7 +199,7 @@ func (r right) told(t *testing.T, m *Manager, since testbed.AuditMark, log int64
 	if refusals > 0 {
 		eventually(t, func() error {
 			if !r.named(t.Context(), m.Logged(log), fleets) {
-				return fmt.Errorf("%d refusals are told nowhere", refusals)
+				return fmt.Errorf("KICK did not report %d refusals", refusals)
 			}
 			return nil
 		})

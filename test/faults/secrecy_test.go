@@ -21,8 +21,8 @@ import (
 	"github.com/kick-dev/kick/test/internal/loopback"
 )
 
-// hashes finds unkeyed hashes of guessable values in a text: the beginnings of md5, sha1, sha256 and sha512, in hex and
-// base64, so that one that was cut is found too.
+// hashes finds unkeyed hashes of guessable values in a text: md5, sha1, sha256 and sha512, in hex and base64. It matches
+// prefixes, to find truncated hashes too.
 type hashes map[string]string
 
 const (
@@ -44,7 +44,7 @@ func newHashes(values []string) hashes {
 	return known
 }
 
-// in returns what the text gives away, empty for nothing.
+// in returns the leak in the text, or the empty string.
 func (h hashes) in(text string) string {
 	for i := range len(text) - base64Length + 1 {
 		for _, length := range []int{base64Length, hexLength} {
@@ -84,7 +84,7 @@ func TestTheSearchForHashesFindsThem(t *testing.T) {
 	}
 }
 
-// C009: what can be read without rights on Secrets gives away nothing about their content, at debug level either.
+// A user without rights on Secrets learns nothing about their content, even from the debug log.
 func TestNothingIsGivenAway(t *testing.T) {
 	m := alone(t)
 	f := newFleet(t, 3)

@@ -27,7 +27,7 @@ func ready(t *testing.T, m *Manager) {
 	eventually(t, func() error { return m.Ready(t.Context()) })
 }
 
-// C126. Another API server on the same etcd goes on while the one that KICK talks to is away, and takes a change.
+// While KICK's API server is down, a second API server on the same etcd accepts a change.
 func TestTheAPIServerIsAway(t *testing.T) {
 	m := alone(t)
 	other := secondServer(t)
@@ -99,7 +99,7 @@ func TestWatchesAreCutAllTheTime(t *testing.T) {
 	f.check(t)
 }
 
-// A list that breaks off is no list: what it did not get to is neither deleted nor new.
+// KICK must discard a truncated list: the missing objects are neither deleted nor new.
 func TestTheFirstListOfSecretsIsBrokenOff(t *testing.T) {
 	m := alone(t)
 	f := newFleet(t, 10)

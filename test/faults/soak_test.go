@@ -20,13 +20,13 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// The environment of the soak: how long it lasts, without which it does not run, and the seed of what happens.
+// These variables set the soak's length and seed. The soak runs only if the length is set.
 const (
 	soakEnv     = "KICK_TEST_SOAK"
 	soakSeedEnv = "KICK_TEST_SOAK_SEED"
 )
 
-// What the soak consists of.
+// The size of the soak.
 const (
 	soakNamespaces = 10
 	soakWorkloads  = 20 // in each namespace
@@ -37,8 +37,8 @@ const (
 	killsUntil = 0.6
 )
 
-// TestSoak lets everything happen at random at the same time, for long, and looks at what is left: every change is carried
-// by running Pods, nothing was restarted more often than its sources changed, and the manager has not grown.
+// TestSoak runs random actions concurrently for a long time. At the end, running Pods carry every change, no workload has
+// more restarts than changes, and the manager has not grown.
 func TestSoak(t *testing.T) {
 	length, err := time.ParseDuration(os.Getenv(soakEnv))
 	if os.Getenv(soakEnv) == "" {
@@ -74,7 +74,7 @@ func TestSoak(t *testing.T) {
 	stamps, pods := settle(t, w, actors)
 	t.Logf("did %+v and killed the manager %d times: %d stamps, %d Pods are proved to carry all of it", sum, kills, stamps, pods)
 	samples.check(t)
-	// One who starts on what is left has nothing to do but what is new.
+	// A new manager acts only on new changes.
 	m.Kill()
 	for _, a := range actors {
 		c := a.consumers[0]
@@ -147,7 +147,7 @@ func sample(ctx context.Context, t *testing.T, m *Manager) *sizes {
 	return s
 }
 
-// value is that of a metric without labels.
+// value returns the value of a metric without labels.
 func value(t *testing.T, metrics, name string) float64 {
 	t.Helper()
 	for line := range strings.Lines(metrics) {
@@ -183,8 +183,7 @@ func median(values []float64) float64 {
 	return sorted[len(sorted)/2]
 }
 
-// settle waits until KICK is at rest and judges what is left. It returns how many stamps there were and how many Pods
-// were found to carry all changes.
+// settle waits until KICK is at rest and checks the outcome. It counts the stamps, and the Pods that provably carry all changes.
 func settle(t *testing.T, w *witness, actors []*actor) (stamps, proved int) {
 	t.Helper()
 	for _, a := range actors {

@@ -23,7 +23,7 @@ func ledgerOf(ctx context.Context, namespace string) (*v1alpha1.KickLedger, erro
 	return object, k8s.Get(ctx, client.ObjectKey{Namespace: ownNamespace, Name: namespace}, object)
 }
 
-// editLedger changes the ledger of a namespace, whoever writes it meanwhile.
+// editLedger changes the ledger of a namespace, and retries on conflicts.
 func editLedger(edit func(*v1alpha1.KickLedger)) func(context.Context, string) error {
 	return func(ctx context.Context, namespace string) error {
 		return poll.Until(ctx, patience, func() error {
@@ -79,7 +79,7 @@ var stateFaults = map[string]func(ctx context.Context, namespace string) error{
 	"the fingerprint key is rotated": rotateKey,
 }
 
-// Whatever is lost of KICK's memory, nothing restarts but what has changed.
+// After any loss of KICK's memory, only workloads with a changed source restart.
 func TestTheMemoryIsSpoiltWhileTheManagerIsDown(t *testing.T) {
 	m := alone(t)
 	f := newFleet(t, 6)
@@ -141,7 +141,7 @@ func TestADeletedFingerprintKeyIsRestored(t *testing.T) {
 	f.check(t)
 }
 
-func TestASpoiltFingerprintKeyIsToldAndNotUsed(t *testing.T) {
+func TestASpoiltFingerprintKeyIsReportedAndNotUsed(t *testing.T) {
 	m := alone(t)
 	f := newFleet(t, 2)
 	stored, err := keySecret(t.Context())

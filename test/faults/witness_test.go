@@ -23,8 +23,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-// witness watches everything that is written to workloads and Pods, and misses no version of them. What it knows
-// comes from the API server alone, in the order in which that stored it.
+// witness records every version of workloads and Pods, in the order in which the API server stored them.
 type witness struct {
 	mu sync.Mutex
 	// stamps are the values of the restartedAt annotation that each workload had, by kind, namespace and name.

@@ -28,7 +28,8 @@ var _ = Describe("The API", func() {
 			Expect(err).To(MatchError(ContainSubstring(path)))
 		},
 		Entry("an unknown operator", expression("app", "Foo", "x"), "spec.discovery.workloadSelector.matchExpressions[0].operator"),
-		Entry("a value with spaces", metav1.LabelSelector{MatchLabels: map[string]string{"app": "my web"}}, "spec.discovery.workloadSelector.matchLabels"),
+		Entry("a value with spaces", metav1.LabelSelector{MatchLabels: map[string]string{"app": "my web"}},
+			"spec.discovery.workloadSelector.matchLabels"),
 	)
 
 	It("refuses a policy that selects no workloads explicitly", func(ctx SpecContext) {
@@ -44,7 +45,8 @@ var _ = Describe("The API", func() {
 		create(ctx, w)
 		bad := &v1alpha1.KickRequest{
 			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "web"},
-			Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: "web", UID: w.UID}},
+			Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment,
+				Name: "web", UID: w.UID}},
 		}
 		Expect(k8s.Create(ctx, bad)).To(MatchError(ContainSubstring("metadata.name must be the kind of the target")))
 		good := bad.DeepCopy()
@@ -56,7 +58,7 @@ var _ = Describe("The API", func() {
 	})
 
 	// One object that Go cannot decode would keep KICK from listing any of its kind, so the schema has to refuse it.
-	DescribeTable("refuses what KICK could not read",
+	DescribeTable("refuses values that KICK could not decode",
 		func(ctx SpecContext, kind, name, spec, path string) {
 			output, err := bed.Kubectl(ctx, "apply", "--dry-run=server", "-f", rawManifest(fmt.Sprintf(
 				"apiVersion: kick.dev/v1alpha1\nkind: %s\nmetadata: {name: %s, namespace: default}\nspec: %s\n", kind, name, spec)))
@@ -64,14 +66,17 @@ var _ = Describe("The API", func() {
 			Expect(err).To(MatchError(ContainSubstring(path)))
 			Expect(err).NotTo(MatchError(ContainSubstring("admission webhook")))
 		},
-		Entry("a quiet period beyond all times", "KickPolicy", "p", restraint("quietPeriod: 9999999999h"), "spec.restart.quietPeriod"),
-		Entry("a bound of it beyond all times", "KickPolicy", "p", restraint("maxQuiet: 9999999999h"), "spec.restart.maxQuiet"),
-		Entry("an interval beyond all times", "KickPolicy", "p", restraint("minInterval: 9999999999h"), "spec.restart.minInterval"),
-		Entry("a deadline beyond all times", "KickPolicy", "p", restraint("rolloutDeadline: 9999999999h"), "spec.restart.rolloutDeadline"),
+		Entry("a quiet period that overflows", "KickPolicy", "p", restraint("quietPeriod: 9999999999h"), "spec.restart.quietPeriod"),
+		Entry("a maxQuiet that overflows", "KickPolicy", "p", restraint("maxQuiet: 9999999999h"), "spec.restart.maxQuiet"),
+		Entry("an interval that overflows", "KickPolicy", "p", restraint("minInterval: 9999999999h"), "spec.restart.minInterval"),
+		Entry("a deadline that overflows", "KickPolicy", "p", restraint("rolloutDeadline: 9999999999h"), "spec.restart.rolloutDeadline"),
 		Entry("a number beyond 32 bits", "KickPolicy", "p", restraint("maxConcurrent: 3000000000"), "spec.restart.maxConcurrent"),
-		Entry("an instant without a fraction", "KickRequest", "deployment-web", manually("2026-08-06T08:20:00Z"), "spec.manual.requestedAt"),
-		Entry("an instant with nanoseconds", "KickRequest", "deployment-web", manually("2026-08-06T08:20:00.123456789Z"), "spec.manual.requestedAt"),
-		Entry("an instant in no zone on earth", "KickRequest", "deployment-web", manually("2026-08-06T08:20:00.000000+99:99"), "spec.manual.requestedAt"),
+		Entry("an instant without a fraction", "KickRequest", "deployment-web", manually("2026-08-06T08:20:00Z"),
+			"spec.manual.requestedAt"),
+		Entry("an instant with nanoseconds", "KickRequest", "deployment-web", manually("2026-08-06T08:20:00.123456789Z"),
+			"spec.manual.requestedAt"),
+		Entry("an instant in no zone on earth", "KickRequest", "deployment-web", manually("2026-08-06T08:20:00.000000+99:99"),
+			"spec.manual.requestedAt"),
 		Entry("an instant on no day", "KickRequest", "deployment-web", manually("2026-02-30T08:20:00.000000Z"), "spec.manual.requestedAt"),
 	)
 
@@ -104,7 +109,7 @@ var _ = Describe("The API", func() {
 		}).WithContext(ctx).MustPassRepeatedly(4).Should(Succeed())
 	}, NodeTimeout(patience))
 
-	It("does not hold the faults of a stored policy against those who mend it, and lets nobody add to them", func(ctx SpecContext) {
+	It("accepts edits of an invalid stored policy unless they add a fault", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		policy := everything(namespace)
 		policy.Spec.Schedule = windows(allowing("0 0 * * 7", "1h", ""), allowing("0 2 * * *", "1h", ""))

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// amendment is something a policy says when KICK comes back, with what has to be there for it.
+// amendment is an edit of a policy while KICK is down, with the objects that the edit needs.
 type amendment struct {
 	name   string
 	edit   func(*v1alpha1.KickPolicySpec)
@@ -71,7 +71,8 @@ func (d draw) amendments() []amendment {
 		{"Flux, that does not know it", flux, nil},
 		{"Flux, in sync", flux, func(ctx context.Context) { s.fluxOwner(ctx, "flux", ready(s.workload)) }},
 		{"Flux, at work", flux, func(ctx context.Context) {
-			s.fluxOwner(ctx, "flux", ready(s.workload), conditions(condition("Ready", "Unknown", "Progressing", 1), condition("Reconciling", "True", "Progressing", 1)))
+			s.fluxOwner(ctx, "flux", ready(s.workload),
+				conditions(condition("Ready", "Unknown", "Progressing", 1), condition("Reconciling", "True", "Progressing", 1)))
 		}},
 		{"Flux, failed", flux, func(ctx context.Context) {
 			s.fluxOwner(ctx, "flux", ready(s.workload), conditions(condition("Stalled", "True", "InvalidPath", 1)))

@@ -22,7 +22,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// authority is a CA that nobody knows but a test.
+// authority is a test's private CA.
 type authority struct {
 	certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
@@ -80,12 +80,12 @@ func (a authority) issue(home string, valid time.Duration) pair {
 	}
 }
 
-// bundle is what trusts the authority.
+// bundle returns the authority's certificate in PEM.
 func (a authority) bundle() string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.certificate.Raw}))
 }
 
-// values are those with which the chart uses a certificate of the authority.
+// values returns the chart values for a certificate of the authority.
 func (a authority) values() string {
 	return "webhook: {existingSecret: " + existingSecret + ", caBundle: " + base64.StdEncoding.EncodeToString([]byte(a.bundle())) + "}"
 }
@@ -107,8 +107,7 @@ func (p pair) secret(home string) *corev1.Secret {
 	}
 }
 
-// ownCertificate stores a certificate for the webhook that is made by nobody but the test, and returns the values with
-// which the chart uses it.
+// ownCertificate stores a webhook certificate from a private CA, and returns the chart values for it.
 func ownCertificate(ctx context.Context, home string) string {
 	GinkgoHelper()
 	ca := newAuthority()
@@ -139,7 +138,7 @@ func unreadable(ctx context.Context, pods []testbed.PodProcess) []int {
 	return errors
 }
 
-// servedByAll are the certificates that the Pods show to whom trusts the authority.
+// servedByAll returns the certificate that each Pod serves, verified against the authority.
 func servedByAll(ctx context.Context, pods []testbed.PodProcess, ca authority) ([]*x509.Certificate, error) {
 	var served []*x509.Certificate
 	for _, pod := range pods {
@@ -155,5 +154,6 @@ func servedByAll(ctx context.Context, pods []testbed.PodProcess, ca authority) (
 // goOn waits until the time has passed since the beginning.
 func goOn(ctx context.Context, began time.Time, passed time.Duration) {
 	GinkgoHelper()
-	Eventually(func() time.Duration { return time.Since(began) }).WithContext(ctx).WithTimeout(passed + patience).Should(BeNumerically(">=", passed))
+	Eventually(func() time.Duration { return time.Since(began) }).WithContext(ctx).WithTimeout(passed + patience).
+		Should(BeNumerically(">=", passed))
 }

@@ -41,7 +41,7 @@ type calls struct {
 	failed []error
 }
 
-// startCalling calls the webhook until it is told to stop.
+// startCalling calls the webhook until stop.
 func startCalling(ctx context.Context, home, namespace string) *calls {
 	GinkgoHelper()
 	trusted := trustedCAs(ctx)
@@ -73,7 +73,7 @@ func startCalling(ctx context.Context, home, namespace string) *calls {
 	return c
 }
 
-// more waits until so many calls more have been made.
+// more waits for a number of further calls.
 func (c *calls) more(ctx context.Context, calls int64) {
 	GinkgoHelper()
 	Eventually(c.made.Load).WithContext(ctx).Should(BeNumerically(">=", c.made.Load()+calls))
@@ -94,7 +94,8 @@ func renew(ctx context.Context, home string) *x509.Certificate {
 	Eventually(func(g Gomega) {
 		g.Expect(k8s.Get(ctx, client.ObjectKeyFromObject(certificate), certificate)).To(Succeed())
 		certificate.Status.Conditions = append(certificate.Status.Conditions, certmanagerv1.CertificateCondition{
-			Type: certmanagerv1.CertificateConditionIssuing, Status: "True", Reason: "ManuallyTriggered", LastTransitionTime: new(metav1.Now()),
+			Type: certmanagerv1.CertificateConditionIssuing, Status: "True", Reason: "ManuallyTriggered",
+			LastTransitionTime: new(metav1.Now()),
 		})
 		g.Expect(k8s.Status().Update(ctx, certificate)).To(Succeed())
 	}).WithContext(ctx).Should(Succeed())
@@ -129,7 +130,7 @@ func servedBy(ctx context.Context, pod testbed.PodProcess, trusted []string) (*x
 	return connection.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
 }
 
-// trustedCAs is what the API server trusts of the webhook.
+// trustedCAs returns the CA bundles of the webhook registration.
 func trustedCAs(ctx context.Context) []string {
 	GinkgoHelper()
 	registration := &admissionv1.ValidatingWebhookConfiguration{}

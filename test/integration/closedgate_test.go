@@ -28,7 +28,7 @@ var closings = map[string]func(*v1alpha1.KickPolicySpec){
 }
 
 var _ = Describe("A gate that was shut for hours", func() {
-	DescribeTable("opens to a judgement of what runs then, whatever has happened meanwhile",
+	DescribeTable("restarts only the workloads that are still stale when it opens",
 		func(ctx SpecContext, reason string) {
 			namespace := newNamespace(ctx)
 			source, other := secret(namespace, "db", "1"), configMap(namespace, "other", "1")
@@ -111,7 +111,7 @@ var _ = Describe("A gate that was shut for hours", func() {
 })
 
 var _ = Describe("A freeze", func() {
-	It("makes nobody wait whose Pods are fresh", func(ctx SpecContext) {
+	It("holds only stale workloads", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		all := []client.Object{
@@ -136,7 +136,7 @@ var _ = Describe("A freeze", func() {
 		restarted(ctx, 0, all...)
 	}, NodeTimeout(patience*2))
 
-	It("that has no end is said to have none, by the request and the policy", func(ctx SpecContext) {
+	It("without an end shows as NeverOpens on the request and the policy", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		plan := everything(namespace)
 		change(ctx, plan, func(p *v1alpha1.KickPolicy) {

@@ -17,7 +17,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// writes are changes of content, by what the API server makes of their date.
+// writes are changes of content that the API server dates in different ways.
 var writes = map[string]func(SpecContext, *corev1.Secret){
 	"dated": func(ctx SpecContext, s *corev1.Secret) {
 		rewrite(ctx, s, "2")
@@ -96,7 +96,7 @@ func ends(ctx SpecContext, rows []dated, restarts map[string]int) {
 var always = map[string]int{"dated": 1, "twice-in-a-second": 1, "key-removed": 1, "stripped": 1}
 
 var _ = Describe("A change, however the API server dates it", func() {
-	It("is restarted for when it came just after a rollout, and not when one came just after it", func(ctx SpecContext) {
+	It("causes a restart just after a rollout, but not just before a rollout", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		before, objects := datedRows(namespace, "after-rollout")
 		after, more := datedRows(namespace, "before-rollout")
@@ -130,8 +130,7 @@ var _ = Describe("A change, however the API server dates it", func() {
 		datedStory(ctx, before, after)
 		scaleKick(ctx, 2)
 		ends(ctx, before, always)
-		// What the server did not date may have happened at any time up to its observation: one restart more is the safe
-		// side of that.
+		// An undated change may have happened at any time before KICK saw it, so KICK restarts to be safe.
 		ends(ctx, after, map[string]int{"key-removed": 1, "stripped": 1})
 		barrier(ctx, namespace)
 		ends(ctx, before, always)

@@ -33,7 +33,7 @@ func manifestsOf(page string) []string {
 	return all
 }
 
-// The pages use one namespace, so it is that of these specs.
+// These specs use the namespace that the pages use.
 var _ = Describe("The manifests in the documentation", Ordered, func() {
 	shop := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}
 	BeforeAll(func(ctx SpecContext) {
@@ -45,7 +45,8 @@ var _ = Describe("The manifests in the documentation", Ordered, func() {
 		manifests := manifestsOf(page)
 		Expect(len(manifests)).To(BeNumerically(">=", count), "manifests in %s", page)
 		for _, text := range manifests {
-			output, err := bed.Kubectl(ctx, "apply", "--server-side", "--dry-run=server", "--validate=strict", "--filename", rawManifest(text))
+			output, err := bed.Kubectl(ctx, "apply", "--server-side", "--dry-run=server", "--validate=strict", "--filename",
+				rawManifest(text))
 			Expect(err).NotTo(HaveOccurred(), "%s\nin %s:\n%s", output, page, text)
 		}
 	},
@@ -54,7 +55,7 @@ var _ = Describe("The manifests in the documentation", Ordered, func() {
 		Entry("of the cookbook", "docs/cookbook.md", 9, NodeTimeout(patience)),
 		Entry("of the notifications", "docs/notifications.md", 1, NodeTimeout(patience)))
 
-	It("are whole in the cookbook: nothing in it is left out of this test", func() {
+	It("include every YAML block of the cookbook", func() {
 		text, err := os.ReadFile("../../docs/cookbook.md")
 		Expect(err).NotTo(HaveOccurred())
 		Expect(strings.Count(string(text), "```yaml")).To(Equal(len(manifestsOf("docs/cookbook.md"))))

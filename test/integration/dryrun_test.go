@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// diff asks kubectl what applying an object would change. It is an error if the API server refuses it.
+// diff runs kubectl diff on an object. It returns an error if the API server refuses the object.
 func diff(ctx context.Context, object client.Object) (string, error) {
 	GinkgoHelper()
 	output, err := bed.Kubectl(ctx, "diff", "-f", manifest(object))
@@ -27,7 +27,7 @@ func diff(ctx context.Context, object client.Object) (string, error) {
 }
 
 var _ = Describe("kubectl diff", func() {
-	It("shows what a write of a managed workload would do, and refuses a restart", func(ctx SpecContext) {
+	It("shows an edit of a managed workload, and refuses a restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		create(ctx, everything(namespace))
 		w := deployment(namespace, "web")
@@ -39,12 +39,13 @@ var _ = Describe("kubectl diff", func() {
 		Expect(diff(ctx, other)).To(ContainSubstring("+      - image: app:2"))
 		other.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: "2026-08-06T08:20:00Z"}
 		_, err := diff(ctx, other)
-		Expect(err).To(MatchError(And(ContainSubstring(`admission webhook "guard.kick.dev" denied the request`), ContainSubstring("KickPolicy everything"))))
+		Expect(err).To(MatchError(And(ContainSubstring(`admission webhook "guard.kick.dev" denied the request`),
+			ContainSubstring("KickPolicy everything"))))
 		restarted(ctx, 0, w)
 		Expect(app(templateOf(w)).Image).To(Equal("app"))
 	}, NodeTimeout(patience))
 
-	It("shows what a policy would be, and refuses one without sense", func(ctx SpecContext) {
+	It("shows a valid policy, and refuses an invalid policy", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		policy := everything(namespace)
 		Expect(diff(ctx, policy.DeepCopy())).To(ContainSubstring("+kind: KickPolicy"))
@@ -63,7 +64,7 @@ var _ = Describe("kubectl diff", func() {
 		Expect(policy.Generation).To(BeEquivalentTo(1))
 	}, NodeTimeout(patience))
 
-	It("shows what a request would be, and refuses one in the name of another", func(ctx SpecContext) {
+	It("shows a request, and refuses a request in another user's name", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, w)

@@ -27,7 +27,8 @@ func noStamps(namespace string) (*admissionv1.ValidatingAdmissionPolicy, *admiss
 				NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: namespace}},
 				ResourceRules: []admissionv1.NamedRuleWithOperations{{RuleWithOperations: admissionv1.RuleWithOperations{
 					Operations: []admissionv1.OperationType{admissionv1.Update},
-					Rule:       admissionv1.Rule{APIGroups: []string{"apps"}, APIVersions: []string{"v1"}, Resources: []string{"deployments"}},
+					Rule: admissionv1.Rule{APIGroups: []string{"apps"}, APIVersions: []string{"v1"},
+						Resources: []string{"deployments"}},
 				}}},
 			},
 			Validations: []admissionv1.Validation{{
@@ -47,7 +48,7 @@ func noStamps(namespace string) (*admissionv1.ValidatingAdmissionPolicy, *admiss
 }
 
 var _ = Describe("A stamp that is refused", func() {
-	It("is said with the refusal, claims nothing, and is written once it is admitted", func(ctx SpecContext) {
+	It("stalls the request with the refusal, and is written once it is admitted", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		policy, binding := noStamps(namespace)
 		create(ctx, policy, binding)
@@ -103,7 +104,8 @@ var _ = Describe("A request", func() {
 
 	It("that waits is made again for a workload that takes over the Pods", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w, set := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db")), statefulSet(namespace, "db", envFromSecret("db"))
+		source, w, set := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db")),
+			statefulSet(namespace, "db", envFromSecret("db"))
 		adopted(ctx, namespace, source, w, set)
 		policy := everything(namespace)
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })

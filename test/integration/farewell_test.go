@@ -16,20 +16,21 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// lingering is a Deployment whose Pods are not gone before somebody deletes them for good, with a grace in seconds.
+// lingering returns a Deployment whose deleted Pods stay until a forced deletion. The grace period is in seconds.
 func lingering(namespace, name string, grace int64) *appsv1.Deployment {
 	w := deployment(namespace, name, envFromSecret("db"), podLabel(testbed.LabelStopDelay, "1h"))
 	w.Spec.Template.Spec.TerminationGracePeriodSeconds = &grace
 	return w
 }
 
-// shuttingDown returns the Pod of a workload that does.
+// shuttingDown returns a workload's terminating Pod.
 func shuttingDown(ctx SpecContext, w client.Object) *corev1.Pod {
 	GinkgoHelper()
 	var found corev1.Pod
 	Eventually(func(g Gomega) {
 		var list corev1.PodList
-		g.Expect(k8s.List(ctx, &list, client.InNamespace(w.GetNamespace()), client.MatchingLabels(selecting(w.GetName()).MatchLabels))).To(Succeed())
+		g.Expect(k8s.List(ctx, &list, client.InNamespace(w.GetNamespace()), client.MatchingLabels(selecting(w.GetName()).MatchLabels))).
+			To(Succeed())
 		i := slices.IndexFunc(list.Items, func(pod corev1.Pod) bool { return pod.DeletionTimestamp != nil })
 		g.Expect(i).To(BeNumerically(">=", 0))
 		found = list.Items[i]
@@ -63,7 +64,7 @@ var _ = Describe("An old Pod that shuts down", func() {
 		old := shuttingDown(ctx, all[0])
 		Expect(k8s.Delete(ctx, old, client.GracePeriodSeconds(0))).To(Succeed())
 		says(ctx, all[0], v1alpha1.PhaseSucceeded, "every Pod carries the change")
-		// Nobody confirms that this one has ended.
+		// The node never confirms the end of this Pod.
 		says(ctx, all[1], v1alpha1.PhaseSucceeded, "except for "+shuttingDown(ctx, all[1]).Name)
 		restarted(ctx, 1, all...)
 	}, NodeTimeout(patience*3))

@@ -16,13 +16,13 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
-// passing reports whether what was foretold goes away by itself within moments, so that what comes after it is to be compared.
+// passing reports whether a decision is transient, so that only the next state can be compared.
 func passing(decision explain.Decision) bool {
 	return decision.Action == explain.ActionWait &&
 		(decision.Phase == "" || decision.Phase == string(v1alpha1.PhasePending) || decision.Reason == v1alpha1.ReasonStamping)
 }
 
-// cameTrue tells in what KICK does otherwise than explain said, empty if in nothing.
+// cameTrue describes how KICK departed from explain's prediction, or returns the empty string.
 func (s *situation) cameTrue(ctx context.Context) string {
 	phase, reason := stateOf(ctx, s.workload)
 	made := revisions(ctx, s.workload) - s.revisions
@@ -60,7 +60,7 @@ func (s *situation) restartEnds(phase v1alpha1.Phase, reason string) bool {
 	}
 }
 
-// compare waits until everything that was foretold has come true, and returns what has not.
+// compare waits for the predictions to come true, and returns the failed predictions.
 func (f *foretelling) compare(ctx context.Context) []string {
 	GinkgoHelper()
 	wrong := map[*situation]string{}
@@ -91,7 +91,7 @@ func (f *foretelling) compare(ctx context.Context) []string {
 	return texts
 }
 
-// compareAgain asks explain again, once KICK has done everything: it has to say what the requests say.
+// compareAgain runs explain after KICK has finished. Its answers must match the requests.
 func (f *foretelling) compareAgain(ctx context.Context) []string {
 	GinkgoHelper()
 	var texts []string
@@ -108,7 +108,8 @@ func (f *foretelling) compareAgain(ctx context.Context) []string {
 				return
 			}
 			again = append(again, s)
-			texts = append(texts, fmt.Sprintf("%s\n  is explained as %s (%s, %s): %s\n  and is %s, %s", s, d.Action, d.Phase, d.Reason, d.Message, phase, reason))
+			texts = append(texts, fmt.Sprintf("%s\n  is explained as %s (%s, %s): %s\n  and is %s, %s", s, d.Action, d.Phase, d.Reason,
+				d.Message, phase, reason))
 		})
 		if left = again; len(left) == 0 || time.Since(begun) > patience {
 			return texts
@@ -117,7 +118,7 @@ func (f *foretelling) compareAgain(ctx context.Context) []string {
 	}
 }
 
-// table counts what was foretold.
+// table counts the predictions by kind.
 func (f *foretelling) table() (string, map[string]int) {
 	counts := map[string]int{}
 	for _, s := range f.all {

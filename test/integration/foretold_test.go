@@ -32,7 +32,7 @@ const (
 	neighbours = 10
 )
 
-// fromEnv is a number from the environment, or the one given.
+// fromEnv returns a number from the environment, or the default.
 func fromEnv(name string, otherwise int64) int64 {
 	GinkgoHelper()
 	text, set := os.LookupEnv(name)
@@ -145,7 +145,7 @@ func stateOf(ctx context.Context, w client.Object) (v1alpha1.Phase, string) {
 	return found.Status.Phase, ready.Reason
 }
 
-// watch suspends the policies and lets happen what KICK may only watch.
+// watch suspends the policies and runs the steps that KICK only observes.
 func (f *foretelling) watch(ctx context.Context) {
 	GinkgoHelper()
 	for _, s := range f.all {
@@ -174,7 +174,7 @@ func (f *foretelling) steps(ctx context.Context, of func(*situation) []step) {
 	}
 }
 
-// leave lets happen what happens while KICK is away, lifts the suspensions and amends the policies.
+// leave stops KICK, runs the remaining steps, lifts the suspensions and amends the policies.
 func (f *foretelling) leave(ctx context.Context) {
 	GinkgoHelper()
 	scaleKick(ctx, 0)
@@ -263,7 +263,7 @@ func (f *foretelling) ask(ctx context.Context, about []*situation, tell func(*si
 }
 
 var _ = Describe("kubectl kick explain in random situations", func() {
-	It("says what KICK then does", longStory, func(ctx SpecContext) {
+	It("predicts KICK's decisions", longStory, func(ctx SpecContext) {
 		count := int(fromEnv(situationsEnv, lasting[int64](40, 200)))
 		seed := fromEnv(seedEnv, lasting(1, GinkgoRandomSeed())) // The sample is the same each time.
 		AddReportEntry("seed", fmt.Sprintf("%s=%d %s=%d", seedEnv, seed, situationsEnv, count))

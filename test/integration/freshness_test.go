@@ -18,7 +18,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// held is a use of nothing: the Pods wait to be started, like those whose required Secret does not exist yet.
+// held keeps Pods from starting, as a missing Secret does.
 var held = podLabel(testbed.LabelHold, "true")
 
 // orders are the orders in which people apply a Secret, a ConfigMap and the workload that consumes both.
@@ -56,7 +56,7 @@ var _ = Describe("A first deployment", func() {
 	}, NodeTimeout(patience*3))
 })
 
-// ended checks that the workloads have no request, or one that has ended like that.
+// ended checks that each workload has no request, or a request in the phase.
 func ended(ctx SpecContext, phase v1alpha1.Phase, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {
@@ -68,7 +68,7 @@ func ended(ctx SpecContext, phase v1alpha1.Phase, workloads ...client.Object) {
 }
 
 var _ = Describe("A template that carries a stamp already", func() {
-	It("gets another one, within the very second that it names and long before", func(ctx SpecContext) {
+	It("gets a new stamp, even if the old stamp names this second or the future", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		stamped := func(name, stamp string) *appsv1.Deployment {
@@ -121,7 +121,7 @@ var _ = Describe("A partitioned StatefulSet", func() {
 		restarted(ctx, 1, w)
 	}, NodeTimeout(patience*2))
 
-	// The Pods below the partition go on being older than the change, and what the stamp covers goes with the request.
+	// The Pods below the partition stay older than the change, and only the request records which change the stamp covers.
 	It("is not restarted again when the end of its request is forgotten", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := secret(namespace, "db", "1"), partitioned(namespace)
@@ -188,7 +188,7 @@ var _ = Describe("Pods that come later", func() {
 
 // The kubelet writes the files of a Pod when it has taken it up, and does not look after it again while it pulls the image.
 var _ = Describe("A Pod that pulls its image for long", func() {
-	It("is restarted for what has changed since its files were written, also if it is that of a restart", func(ctx SpecContext) {
+	It("is restarted for a change after its files were written, even during KICK's own restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", secretVolume("db"))
 		adopted(ctx, namespace, source, w)
@@ -217,7 +217,7 @@ var _ = Describe("A Pod that pulls its image for long", func() {
 
 // Tools write Secrets and workloads together, often within one second.
 var _ = Describe("A deploy that brings a new Secret with it", func() {
-	It("is not restarted for that", func(ctx SpecContext) {
+	It("needs no restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		var workloads []client.Object
 		var sources []*corev1.Secret

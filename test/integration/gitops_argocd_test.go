@@ -32,7 +32,8 @@ var _ = Describe("A workload of Argo CD", func() {
 		return func(o *unstructured.Unstructured) { o.SetAnnotations(map[string]string{key: value}) }
 	}
 	plain := func(o *unstructured.Unstructured) { o.SetAnnotations(nil) }
-	synced := all(having("Synced", "status", "sync", "status"), having("Succeeded", "status", "operationState", "phase"), having(nil, "operation"))
+	synced := all(having("Synced", "status", "sync", "status"), having("Succeeded", "status", "operationState", "phase"),
+		having(nil, "operation"))
 
 	images := object{"images": []any{"shop=shop:2"}}
 
@@ -56,18 +57,23 @@ var _ = Describe("A workload of Argo CD", func() {
 			change(ctx, app, release)
 			s.restartedOnce(ctx)
 		},
-		Entry("is OutOfSync", having("OutOfSync", "status", "sync", "status"), synced, forSync, v1alpha1.ReasonOutOfSync, "the workload itself is Synced"),
-		Entry("has an operation that has not begun", all(having(object{"sync": object{}}, "operation"), having(nil, "status", "operationState")),
+		Entry("is OutOfSync", having("OutOfSync", "status", "sync", "status"), synced, forSync, v1alpha1.ReasonOutOfSync,
+			"the workload itself is Synced"),
+		Entry("has an operation that has not begun",
+			all(having(object{"sync": object{}}, "operation"), having(nil, "status", "operationState")),
 			synced, forSync, v1alpha1.ReasonSyncInProgress, "operation in progress"),
 		Entry("has a running operation", operating("Running", "waiting for healthy state of apps/Deployment/db"), synced,
 			forSync, v1alpha1.ReasonSyncInProgress, "operation in progress: waiting for healthy state of apps/Deployment/db"),
-		Entry("is to be refreshed", annotation("argocd.argoproj.io/refresh", "hard"), plain, forSync, v1alpha1.ReasonSyncInProgress, "compared again"),
-		Entry("has another image since it was compared", having(images, "spec", "source", "kustomize"), having(images, "status", "sync", "comparedTo", "source", "kustomize"),
+		Entry("is to be refreshed", annotation("argocd.argoproj.io/refresh", "hard"), plain, forSync, v1alpha1.ReasonSyncInProgress,
+			"compared again"),
+		Entry("has another image since it was compared", having(images, "spec", "source", "kustomize"),
+			having(images, "status", "sync", "comparedTo", "source", "kustomize"),
 			forSync, v1alpha1.ReasonSyncInProgress, "has changed"),
 		Entry("has a status that is too large to be stored", having([]any{object{
 			"type": "UnknownError", "message": "Application status exceeds the Kubernetes resource size limit and could not be persisted.",
 		}}, "status", "conditions"), having(nil, "status", "conditions"), forSync, v1alpha1.ReasonOutOfSync, "has a stale status"),
-		Entry("is not reconciled", annotation("argocd.argoproj.io/skip-reconcile", "true"), plain, forSync, v1alpha1.ReasonOwnerSuspended, "skip-reconcile"),
+		Entry("is not reconciled", annotation("argocd.argoproj.io/skip-reconcile", "true"), plain, forSync,
+			v1alpha1.ReasonOwnerSuspended, "skip-reconcile"),
 		Entry("deploys to another cluster", having("https://10.0.0.1", "spec", "destination", "server"),
 			having("https://kubernetes.default.svc", "spec", "destination", "server"), forOwner, v1alpha1.ReasonOwnerUnknown,
 			"another cluster, https://10.0.0.1; if that is this one, add it to --argocd-local-destinations"),
@@ -88,7 +94,7 @@ var _ = Describe("A workload of Argo CD", func() {
 		Entry("an operation that failed, nor for health",
 			all(having("Failed", "status", "operationState", "phase"), having("Degraded", "status", "health", "status"))),
 		Entry("an operation of which only the phase is left", having("Running", "status", "operationState", "phase")),
-		Entry("pruning that nobody will do", all(having("OutOfSync", "status", "sync", "status"), func(o *unstructured.Unstructured) {
+		Entry("pruning that is switched off", all(having("OutOfSync", "status", "sync", "status"), func(o *unstructured.Unstructured) {
 			listed, _, _ := unstructured.NestedSlice(o.Object, "status", "resources")
 			put(o, append(listed, object{
 				"version": "v1", "kind": "ConfigMap", "namespace": "default", "name": "old", "status": "OutOfSync", "requiresPruning": true,
@@ -116,7 +122,8 @@ var _ = Describe("A workload of Argo CD", func() {
 		change(ctx, s.web, func(w client.Object) { tracked(w, "nowhere") })
 		s.outdate(ctx)
 		create(ctx, gated(s.namespace, v1alpha1.ProviderArgoCD))
-		Expect(waits(ctx, s.web, forOwner, v1alpha1.ReasonOwnerUnknown).Status.Gate.Message).To(ContainSubstring("Application nowhere, which is not in this cluster"))
+		Expect(waits(ctx, s.web, forOwner, v1alpha1.ReasonOwnerUnknown).Status.Gate.Message).
+			To(ContainSubstring("Application nowhere, which is not in this cluster"))
 		rewrite(ctx, s.source, "2")
 		one, two := application(s.plane, "shop", s.web), application(s.plane, "two", s.web)
 		put(one, "OutOfSync", "status", "sync", "status")

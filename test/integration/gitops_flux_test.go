@@ -56,7 +56,8 @@ var _ = Describe("A workload of Flux", func() {
 			report(ctx, flux, ready(s.web))
 			s.restartedOnce(ctx)
 		},
-		Entry("has a spec that is not observed", kustomizations, having("5m", "spec", "interval"), nil, v1alpha1.ReasonSyncInProgress, "has changed"),
+		Entry("has a spec that is not observed", kustomizations, having("5m", "spec", "interval"), nil, v1alpha1.ReasonSyncInProgress,
+			"has changed"),
 		Entry("is suspended", kustomizations, having(true, "spec", "suspend"), nil, v1alpha1.ReasonOwnerSuspended, "spec.suspend"),
 		Entry("is asked to reconcile", kustomizations, func(o *unstructured.Unstructured) {
 			o.SetAnnotations(map[string]string{"reconcile.fluxcd.io/requestedAt": "2026-08-06T12:00:00Z"})
@@ -112,7 +113,8 @@ var _ = Describe("A workload of Flux", func() {
 		release := fluxOwner(ctx, helmReleases, s.plane, s.web)
 		parent := newObject(kustomizations, s.plane, "parent", object{"spec": object{"interval": "1m"}})
 		create(ctx, parent)
-		report(ctx, parent, ready(), having([]any{object{"id": s.plane + "_shop_helm.toolkit.fluxcd.io_HelmRelease", "v": "v2"}}, "status", "inventory", "entries"))
+		report(ctx, parent, ready(), having([]any{object{"id": s.plane + "_shop_helm.toolkit.fluxcd.io_HelmRelease", "v": "v2"}},
+			"status", "inventory", "entries"))
 		change(ctx, release, func(o *unstructured.Unstructured) {
 			o.SetLabels(map[string]string{"kustomize.toolkit.fluxcd.io/name": "parent", "kustomize.toolkit.fluxcd.io/namespace": s.plane})
 		})

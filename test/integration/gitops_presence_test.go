@@ -33,7 +33,7 @@ func policyStalls(ctx context.Context, namespace string, stalls bool) {
 }
 
 var _ = Describe("KICK without the kinds of a GitOps tool", func() {
-	It("is healthy, says what is missing, and goes on when they appear and when they go", longStory, func(ctx SpecContext) {
+	It("stays healthy, names the missing kinds, and notices when they come and go", longStory, func(ctx SpecContext) {
 		removeGitOps(ctx, append(argoKinds, fluxKinds...)...)
 		scaleKick(ctx, 0)
 		scaleKick(ctx, 1)
@@ -80,7 +80,7 @@ var _ = Describe("KICK without the kinds of a GitOps tool", func() {
 	}, NodeTimeout(patience*5))
 })
 
-// waiting is how many requests wait in the spec about their cost, listening how long it looks.
+// waiting is the number of requests in the spec about their cost.
 const waiting = 100
 
 var _ = Describe("Requests that wait for their owner", func() {

@@ -22,7 +22,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// The specs play Argo CD and Flux: they write the objects of those as their controllers would, and KICK reads them.
+// The specs play Argo CD and Flux: they write the tools' objects as the real controllers would.
 var (
 	applications   = schema.GroupVersionKind{Group: "argoproj.io", Version: "v1alpha1", Kind: "Application"}
 	projects       = schema.GroupVersionKind{Group: "argoproj.io", Version: "v1alpha1", Kind: "AppProject"}
@@ -49,7 +49,7 @@ var (
 	fluxKinds = []string{"kustomizations", "helmreleases"}
 )
 
-// installGitOps has the kinds served, whether they were before or not.
+// installGitOps installs the missing CRDs and waits until the API server serves them.
 func installGitOps(ctx context.Context, tools ...string) {
 	GinkgoHelper()
 	for _, definition := range gitOpsCRDs(tools...) {
@@ -69,7 +69,7 @@ func installGitOps(ctx context.Context, tools ...string) {
 	}
 }
 
-// removeGitOps has the kinds no longer served.
+// removeGitOps deletes the CRDs and waits until they are gone.
 func removeGitOps(ctx context.Context, tools ...string) {
 	GinkgoHelper()
 	for _, definition := range gitOpsCRDs(tools...) {
@@ -142,11 +142,12 @@ func application(plane, name string, workloads ...client.Object) *unstructured.U
 	})
 }
 
-// operating has an Application work on an operation, as Argo CD stores it while that runs.
+// operating gives an Application a running operation, as Argo CD stores it.
 func operating(phase, message string) func(*unstructured.Unstructured) {
 	return func(o *unstructured.Unstructured) {
 		put(o, object{"sync": object{"revision": "c2"}}, "operation")
-		put(o, object{"phase": phase, "message": message, "operation": object{"sync": object{"revision": "c2"}}}, "status", "operationState")
+		put(o, object{"phase": phase, "message": message, "operation": object{"sync": object{"revision": "c2"}}}, "status",
+			"operationState")
 	}
 }
 
@@ -258,7 +259,7 @@ func (s shop) adopt(ctx context.Context, provider v1alpha1.GitOpsProvider) {
 	reached(ctx, v1alpha1.PhaseNoLongerRequired, s.web)
 }
 
-// releasedInto checks that the workload is restarted, once.
+// restartedOnce checks that the workload is restarted, once.
 func (s shop) restartedOnce(ctx context.Context) *v1alpha1.KickRequest {
 	GinkgoHelper()
 	reached(ctx, v1alpha1.PhaseSucceeded, s.web)

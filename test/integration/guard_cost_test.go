@@ -69,7 +69,7 @@ var _ = Describe("The guard", func() {
 		Expect(guardAnswers(ctx)).To(Equal(answered + 1))
 	}, NodeTimeout(patience*3))
 
-	It("is not in the way of scaling while it answers nobody", longStory, func(ctx SpecContext) {
+	It("does not block scaling while it hangs", longStory, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, everything(namespace), w)

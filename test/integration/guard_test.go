@@ -58,7 +58,8 @@ var _ = Describe("The guard", func() {
 					ContainSubstring("KickPolicy managed"), ContainSubstring("kubectl apply"))), name)
 				Expect(restart(ctx, free)).To(Succeed(), name)
 			}
-			Expect(k8s.Patch(ctx, copyOf(managed), restartPatch("dry"), client.DryRunAll)).To(MatchError(ContainSubstring("guard.kick.dev")))
+			Expect(k8s.Patch(ctx, copyOf(managed), restartPatch("dry"), client.DryRunAll)).
+				To(MatchError(ContainSubstring("guard.kick.dev")))
 			Expect(k8s.Patch(ctx, copyOf(free), restartPatch("dry"), client.DryRunAll)).To(Succeed())
 			refresh(ctx, managed)
 			refresh(ctx, free)
@@ -66,7 +67,7 @@ var _ = Describe("The guard", func() {
 			Expect(templateOf(free).Annotations).To(HaveKeyWithValue(v1alpha1.RestartedAtAnnotation, Not(Equal("dry"))))
 		}, kinds)
 
-	DescribeTable("lets a managed workload go back to where it was",
+	DescribeTable("lets a managed workload roll back",
 		func(ctx SpecContext, build func(namespace, name string) client.Object) {
 			namespace := newNamespace(ctx)
 			w, source := build(namespace, "web"), secret(namespace, "db", "1")
@@ -98,7 +99,7 @@ var _ = Describe("The guard", func() {
 				"an earlier date that is not of its history")
 		}, kinds)
 
-	DescribeTable("minds neither a copy of what is there nor who owns it",
+	DescribeTable("admits an unchanged stamp from any field manager",
 		func(ctx SpecContext, build func(namespace, name string) client.Object) {
 			namespace := newNamespace(ctx)
 			create(ctx, everything(namespace))
@@ -113,7 +114,8 @@ var _ = Describe("The guard", func() {
 			Expect(err).NotTo(HaveOccurred(), "the same manifest again: %s", output)
 			kubectl(ctx, "apply", "--server-side", "--force-conflicts", "--field-manager=other", "-f", restored)
 			Expect(k8s.Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType, fmt.Appendf(nil,
-				`{"spec": {"template": {"metadata": {"annotations": {%q: null}}}}}`, v1alpha1.RestartedAtAnnotation)))).To(Succeed(), "the value removed")
+				`{"spec": {"template": {"metadata": {"annotations": {%q: null}}}}}`, v1alpha1.RestartedAtAnnotation)))).
+				To(Succeed(), "the value removed")
 			refresh(ctx, w)
 			Expect(templateOf(w).Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation))
 		}, kinds)
@@ -155,7 +157,7 @@ var _ = Describe("The guard", func() {
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(patience))
 
-	It("locks nobody out while KICK is down", func(ctx SpecContext) {
+	It("blocks no write of a workload while KICK is down", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		managed, free := deployment(namespace, "managed"), deployment(newNamespace(ctx), "free")
 		policy := labelled(namespace, "managed")
@@ -197,7 +199,7 @@ var _ = Describe("The guard", func() {
 		guarded(ctx, managed)
 	}, NodeTimeout(patience*3))
 
-	It("lets KICK take a restart for what it was that passed while it was down", func(ctx SpecContext) {
+	It("lets KICK count a restart by hand that passed while KICK was down", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		scaleKick(ctx, 0)
 		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) })
@@ -213,7 +215,7 @@ var _ = Describe("The guard", func() {
 		restarted(ctx, 2, w)
 	}, NodeTimeout(patience*4))
 
-	It("refuses restarts while KICK is down where that is wanted, and none of what KICK needs to come back", longStory, func(ctx SpecContext) {
+	It("refuses restarts under failurePolicy Fail while KICK is down, except in cert-manager", longStory, func(ctx SpecContext) {
 		free := deployment(newNamespace(ctx), "free")
 		create(ctx, free)
 		configureKick(ctx, "webhook.guard.failurePolicy=Fail")
@@ -225,7 +227,7 @@ var _ = Describe("The guard", func() {
 		restartByHand(ctx, guest(ctx, "cert-manager"))
 	}, NodeTimeout(patience*4))
 
-	It("lets those pass who are exempt", func(ctx SpecContext) {
+	It("admits exempt users and groups", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, everything(namespace), w)
@@ -239,7 +241,8 @@ var _ = Describe("The guard", func() {
 		DeferCleanup(func(ctx SpecContext) { upgrade(ctx) })
 		Eventually(func() error { return as(foreigner).Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll) }).
 			WithContext(ctx).MustPassRepeatedly(4).Should(Succeed())
-		Expect(clientOf(bed.As("eve", "on-call", "system:masters")).Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll)).To(Succeed())
+		Expect(clientOf(bed.As("eve", "on-call", "system:masters")).Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll)).
+			To(Succeed())
 		Expect(as("eve").Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll)).To(MatchError(ContainSubstring("guard.kick.dev")))
 	}, NodeTimeout(patience*4))
 })
@@ -259,7 +262,7 @@ func restartByHand(ctx context.Context, w client.Object) {
 	kubectl(ctx, "rollout", "restart", kubectlName(w), "-n", w.GetNamespace())
 }
 
-// everyday does what people and controllers do to a workload all day long.
+// everyday makes ordinary writes to a workload, none of them a restart.
 func everyday(ctx context.Context, c client.Client, w *appsv1.Deployment) {
 	GinkgoHelper()
 	for _, patch := range []string{
@@ -272,12 +275,13 @@ func everyday(ctx context.Context, c client.Client, w *appsv1.Deployment) {
 	} {
 		Expect(c.Patch(ctx, copyOf(w), client.RawPatch(types.StrategicMergePatchType, []byte(patch)))).To(Succeed(), patch)
 	}
-	Expect(c.Status().Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType, []byte(`{"status": {"collisionCount": 0}}`)))).To(Succeed())
+	Expect(c.Status().Patch(ctx, copyOf(w), client.RawPatch(types.MergePatchType, []byte(`{"status": {"collisionCount": 0}}`)))).
+		To(Succeed())
 	Expect(c.Patch(ctx, copyOf(w), client.RawPatch(types.StrategicMergePatchType,
 		[]byte(`{"spec": {"template": {"metadata": {"annotations": {"note": null}}}}}`)))).To(Succeed())
 }
 
-// warnings collects what the API server warns of.
+// warnings collects the API server's warnings.
 type warnings struct{ texts []string }
 
 // HandleWarningHeader implements rest.WarningHandler.

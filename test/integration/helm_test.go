@@ -61,7 +61,7 @@ func upgradeKick(ctx context.Context, values string) (string, error) {
 		"--force-conflicts", "--wait", "--timeout", "3m")
 }
 
-// install installs KICK into a namespace, and uninstalls it after the spec. Values are those of a values file.
+// install installs KICK into a namespace, and uninstalls it after the spec. The values are YAML.
 func install(ctx context.Context, home, chart, values string) {
 	GinkgoHelper()
 	DeferCleanup(uninstall, home)
@@ -76,7 +76,7 @@ func uninstall(ctx context.Context, home string) {
 	Eventually(func() ([]testbed.PodProcess, error) { return bed.Pods(home, kickSelector) }).WithContext(ctx).Should(BeEmpty())
 }
 
-// uninstallCRDs removes what an uninstallation keeps.
+// uninstallCRDs removes the CRDs, which helm uninstall keeps.
 func uninstallCRDs(ctx context.Context) {
 	GinkgoHelper()
 	kubectl(ctx, "delete", "crd", "kickpolicies.kick.dev", "kickrequests.kick.dev", "kickledgers.kick.dev",
@@ -95,7 +95,7 @@ func removeCertManager(ctx context.Context) {
 	}
 }
 
-// formerChart is the chart as it may have been before: a policy had no field dryRun, but one that is gone since.
+// formerChart returns a made-up older chart, whose policies have another field in place of dryRun.
 func formerChart() string {
 	GinkgoHelper()
 	former := filepath.Join(GinkgoT().TempDir(), "kick")

@@ -18,7 +18,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// fullEnv makes the stories about minutes take as long as they are told, instead of a sample.
+// fullEnv runs the long stories at full length.
 const fullEnv = "KICK_TEST_FULL"
 
 // lasting is how long a story is watched or how often it is repeated: a sample, or all of it when fullEnv is set.
@@ -54,7 +54,7 @@ func concerns(e testbed.AuditEvent, namespace string) bool {
 	return e.Namespace == namespace || e.Resource == "kickledgers" && strings.HasPrefix(e.Name, namespace)
 }
 
-// passes is how often KICK has decided about workloads, of all replicas together.
+// passes counts the reconciliations of workloads in all replicas.
 func passes(ctx context.Context) int {
 	GinkgoHelper()
 	running := kickPods(kickNamespace)
@@ -82,7 +82,8 @@ var _ = Describe("KICK with nothing to do", func() {
 		fresh := []client.Object{
 			deployment(namespace, "fresh-d", envFromConfigMap("cfg")), statefulSet(namespace, "fresh-s", envFromConfigMap("cfg")),
 		}
-		kicked := []client.Object{deployment(namespace, "kicked-d", envFromSecret("db")), daemonSet(namespace, "kicked-l", envFromSecret("db"))}
+		kicked := []client.Object{deployment(namespace, "kicked-d", envFromSecret("db")),
+			daemonSet(namespace, "kicked-l", envFromSecret("db"))}
 		bystander := deployment(namespace, "bystander") // consumes nothing, so it never has a request
 		create(ctx, db, cfg, bystander)
 		create(ctx, append(fresh, kicked...)...)
@@ -108,8 +109,7 @@ var _ = Describe("KICK with nothing to do", func() {
 	}, NodeTimeout(patience*2))
 })
 
-// settled waits for the two writes that KICK makes later than the others: that of the ledger after its changes were
-// delivered, and that of the counts in the status of a policy.
+// settled waits for KICK's two delayed writes: the ledger's delivery marks and the counts in the policy's status.
 func settled(ctx context.Context, policy *v1alpha1.KickPolicy, workloads, sources int32) {
 	GinkgoHelper()
 	Eventually(func(g Gomega) {

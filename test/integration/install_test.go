@@ -25,8 +25,8 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// Each installation is one of the whole cluster. So these have a control plane of their own, and come one after the
-// other; those that do without cert-manager come last, because it does not come back.
+// An installation affects the whole cluster, so these specs run in order on their own control plane. The specs without
+// cert-manager come last, because they remove it for good.
 var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, func() {
 	BeforeAll(func(ctx SpecContext) {
 		shared, sharedClient := bed, k8s
@@ -47,7 +47,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		}, NodeTimeout(patience*3))
 	}
 
-	It("brings the CRDs up to date and keeps what is stored", onEveryVersion, func(ctx SpecContext) {
+	It("brings the CRDs up to date and keeps the stored objects", onEveryVersion, func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
 		uninstallCRDs(ctx)
 		install(ctx, home, formerChart(), "")
@@ -186,7 +186,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		Expect(k8s.Create(ctx, withoutSense(namespace))).To(MatchError(ContainSubstring("spec.schedule.windows[0].cron")))
 	}, NodeTimeout(patience*4))
 
-	It("serves the last good certificate while what it finds is no pair", longStory, func(ctx SpecContext) {
+	It("serves the last good certificate while the stored key does not match", longStory, func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
 		ca := newAuthority()
 		serving := ca.issue(home, lasting(time.Hour, 5*time.Minute))
@@ -205,11 +205,13 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 			goOn(ctx, began, lasting(0, 2*time.Minute))
 			before := unreadable(ctx, running)
 			replacePair(ctx, stored, half(serving, next))
-			Eventually(func() []int { return unreadable(ctx, running) }).WithContext(ctx).Should(HaveEach(BeNumerically(">", slices.Max(before))))
+			Eventually(func() []int { return unreadable(ctx, running) }).WithContext(ctx).
+				Should(HaveEach(BeNumerically(">", slices.Max(before))))
 			calls.more(ctx, 20)
 			Expect(servedByAll(ctx, running, ca)).To(HaveEach(Equal(serving.leaf())))
 			replacePair(ctx, stored, next)
-			Eventually(func() ([]*x509.Certificate, error) { return servedByAll(ctx, running, ca) }).WithContext(ctx).Should(HaveEach(Equal(next.leaf())))
+			Eventually(func() ([]*x509.Certificate, error) { return servedByAll(ctx, running, ca) }).WithContext(ctx).
+				Should(HaveEach(Equal(next.leaf())))
 			calls.more(ctx, 20)
 			serving = next
 		}
@@ -235,7 +237,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		}).WithContext(ctx).Should(Succeed())
 		Expect(k8s.Delete(ctx, senseless)).To(Succeed())
 
-		// Nobody checks who may override, so nobody may.
+		// Without the webhook's check of the right, KICK ignores every override.
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = closedNow() })
 		asked := existingRequest(ctx, w)
 		change(ctx, asked, func(r *v1alpha1.KickRequest) {
@@ -276,7 +278,8 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		uninstall(ctx, home) // A watch is in the audit log once it has ended.
 		account := "system:serviceaccount:" + home + ":" + release
 		for verb, least := range map[string]int{"watch": 10, "": 50} {
-			Expect(bed.Audit().Count(testbed.AuditFilter{User: account, Verb: verb, From: began})).To(BeNumerically(">", least), "requests %s", verb)
+			Expect(bed.Audit().Count(testbed.AuditFilter{User: account, Verb: verb, From: began})).
+				To(BeNumerically(">", least), "requests %s", verb)
 		}
 		beyond, err := bed.Audit().Events(testbed.AuditFilter{User: account, From: began, Match: func(e testbed.AuditEvent) bool {
 			inside := e.Namespace == home || e.Namespace == a || e.Namespace == b

@@ -25,8 +25,8 @@ type state struct {
 	reason string
 }
 
-// requestStates lists every state of a request with what kstatus has to make of it: Current for an end that needs no
-// attention, InProgress for what goes on by itself, Failed for what a person has to look at.
+// requestStates maps every state of a request to its kstatus. Current needs no attention, InProgress goes on by itself,
+// and Failed needs a person.
 var requestStates = map[state]status.Status{
 	{v1alpha1.PhasePending, v1alpha1.ReasonProgressing}: status.InProgressStatus,
 
@@ -72,7 +72,7 @@ var requestStates = map[state]status.Status{
 	{v1alpha1.PhaseFailed, v1alpha1.ReasonRolledBack}:              status.FailedStatus,
 }
 
-// otherReasons are those that no request ever has: of policies, of notifications, and of conditions that kstatus does not look at.
+// otherReasons belong to policies, to notifications, and to conditions that kstatus ignores.
 var otherReasons = []string{
 	v1alpha1.ReasonSuspended, v1alpha1.ReasonSelectorInvalid, v1alpha1.ReasonReservedNamespace,
 	v1alpha1.ReasonSharedWorkloads, v1alpha1.ReasonNoOverlap,
@@ -151,7 +151,7 @@ func constants(t *testing.T, path, prefix string) map[string]string {
 	return found
 }
 
-// kstatus is what tools that wait for objects make of one.
+// kstatus computes the status that deployment tools wait for.
 func kstatus(t interface {
 	Helper()
 	Fatalf(format string, arguments ...any)

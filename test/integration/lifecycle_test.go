@@ -37,8 +37,7 @@ func ownedBy(w *appsv1.Deployment) []metav1.OwnerReference {
 	return []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: w.Name, UID: w.UID}}
 }
 
-// nextSecond returns in the second after the present one: the API server dates in whole seconds, and what follows is to
-// be dated later than what went before.
+// nextSecond waits for the next second. The API server dates in whole seconds, so the next write then has a later date.
 func nextSecond() {
 	next := time.Now().Truncate(time.Second).Add(time.Second)
 	Eventually(time.Now).WithPolling(10 * time.Millisecond).Should(BeTemporally(">=", next))
@@ -175,13 +174,14 @@ var _ = Describe("A restart", func() {
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 	}, NodeTimeout(patience*2))
 
-	It("is told by an event on the workload", func(ctx SpecContext) {
+	It("leaves an event on the workload", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		rewrite(ctx, source, "2")
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		Eventually(func() (string, error) {
 			return bed.Kubectl(ctx, "describe", "deployment", "web", "--namespace", namespace)
-		}).WithContext(ctx).Should(And(ContainSubstring("Kicked"), ContainSubstring("because of Secret db"), ContainSubstring("KickSucceeded")))
+		}).WithContext(ctx).Should(And(ContainSubstring("Kicked"), ContainSubstring("because of Secret db"),
+			ContainSubstring("KickSucceeded")))
 	}, NodeTimeout(patience*2))
 })
 
@@ -218,7 +218,7 @@ var _ = Describe("The manager", func() {
 		restarted(ctx, 0, workloads...)
 	}, NodeTimeout(15*time.Minute))
 
-	It("finds what changed while it was down, and acts on it once", func(ctx SpecContext) {
+	It("restarts once for the changes made while it was down", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		changed, replaced, rolled := secret(namespace, "changed", "1"), secret(namespace, "replaced", "1"), secret(namespace, "rolled", "1")
 		ofChanged := deployment(namespace, "of-changed", envFromSecret("changed"))

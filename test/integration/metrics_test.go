@@ -25,7 +25,7 @@ func scrape(ctx context.Context, process testbed.PodProcess) string {
 	return page
 }
 
-// askForMetrics asks one replica for its metrics with a header of authorization, and returns what it answers.
+// askForMetrics requests one replica's metrics with an Authorization header.
 func askForMetrics(ctx context.Context, process testbed.PodProcess, authorization string) (status int, page string) {
 	GinkgoHelper()
 	url := "https://" + loopback.Address(process.Ports[8443]) + "/metrics"
@@ -34,8 +34,8 @@ func askForMetrics(ctx context.Context, process testbed.PodProcess, authorizatio
 	return status, page
 }
 
-var _ = Describe("Whoever reads the metrics", func() {
-	It("has to be somebody, and to have the right", func(ctx SpecContext) {
+var _ = Describe("A reader of the metrics", func() {
+	It("must be authenticated and authorized", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "prometheus"}}
 		create(ctx, account)

@@ -14,13 +14,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// nodeLabel tells the Nodes of one story from the others.
+// nodeLabel marks the Nodes of one story.
 const nodeLabel = "story"
 
 // ranges counts the ranges given to Nodes.
 var ranges int
 
-// podRange is a range for the Pods of one more Node, apart from those of the testbed's own Nodes.
+// podRange returns a Pod CIDR that the testbed's own Nodes do not use.
 func podRange() string {
 	ranges++
 	return fmt.Sprintf("10.%d.0.0/16", 150+ranges%50)

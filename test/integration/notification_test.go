@@ -25,7 +25,7 @@ import (
 
 func keyOf(object client.Object) client.ObjectKey { return client.ObjectKeyFromObject(object) }
 
-// ids are those of messages, each once.
+// ids returns the distinct ids of messages.
 func ids(messages []received) []string {
 	var all []string
 	for _, message := range messages {
@@ -35,7 +35,7 @@ func ids(messages []received) []string {
 	return slices.Compact(all)
 }
 
-// leakOf finds the token of the receivers in what everybody may read of a namespace, and in KICK's logs.
+// leakOf looks for the receivers' token in a namespace's notifications, requests and events, and in the logs.
 func leakOf(ctx context.Context, namespace string) []string {
 	GinkgoHelper()
 	var leaks []string
@@ -69,12 +69,12 @@ func leakOf(ctx context.Context, namespace string) []string {
 	return leaks
 }
 
-// The hosts that messages may go to are those of these specs while they run.
+// KICK may send to loopback while these specs run.
 var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 	BeforeAll(func(ctx SpecContext) { permitHosts(ctx, "http://127.0.0.1:*") }, NodeTimeout(patience*2))
 	AfterAll(func(ctx SpecContext) { permitHosts(ctx) }, NodeTimeout(patience*2))
 
-	It("tells how restarts end, in each format", func(ctx SpecContext) {
+	It("reports how restarts end, in each format", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		plain, clouds, slack := newReceiver(), newReceiver(), newReceiver()
 		good, bad := secret(namespace, "good", "1"), secret(namespace, "bad", "1")
@@ -171,7 +171,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Expect(failing.Message).To(HavePrefix("the receiver does not answer in time"))
 	}, NodeTimeout(patience*2))
 
-	It("tells at least once across a restart of KICK, and not again what it has told", longStory, func(ctx SpecContext) {
+	It("delivers pending messages after a restart of KICK, and repeats no delivered message", longStory, func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		hook := newReceiver()
 		n := notification(namespace, "ops")
@@ -188,7 +188,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 			g.Expect(err).NotTo(HaveOccurred())
 			g.Expect(found.Annotations).To(HaveKeyWithValue(v1alpha1.NotificationRecordPrefix+"ops", ContainSubstring(missed)))
 		}).WithContext(ctx).Should(Succeed())
-		// The request opens again, so that its status no longer shows the end that was not told.
+		// The request reopens, so its status no longer shows the undelivered outcome.
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		rewrite(ctx, source, "4")
 		reached(ctx, v1alpha1.PhaseWaitingForGate, w)

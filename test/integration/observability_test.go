@@ -40,7 +40,7 @@ func scrapeAll(ctx SpecContext) string {
 }
 
 var _ = Describe("The metrics of a running KICK", func() {
-	It("hold what the alerts are about, and nothing that is not documented", func(ctx SpecContext) {
+	It("include every metric of the alerts, and are all documented", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		create(ctx, everything(namespace))
 		barrier(ctx, namespace)
@@ -93,8 +93,8 @@ func logged(texts ...string) []string {
 	return found
 }
 
-var _ = Describe("Which source restarted which workload", func() {
-	It("can be told from the request, an event, the metrics and the log", func(ctx SpecContext) {
+var _ = Describe("The cause of a restart", func() {
+	It("shows in the request, an event, the metrics and the log", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		const before, after = "value-of-before", "value-of-after"
 		var uses []use
@@ -115,24 +115,27 @@ var _ = Describe("Which source restarted which workload", func() {
 
 		found := existingRequest(ctx, w)
 		Expect(found.Status.Causes).To(ConsistOf(And(
-			HaveField("Kind", v1alpha1.Secret), HaveField("Name", "c"), HaveField("Keys", []string{"key"}), HaveField("ChangedAt.Time", Not(BeZero())))))
+			HaveField("Kind", v1alpha1.Secret), HaveField("Name", "c"), HaveField("Keys", []string{"key"}),
+			HaveField("ChangedAt.Time", Not(BeZero())))))
 		changed, stamped := found.Status.Causes[0].ChangedAt, found.Status.CurrentRollout.StartedAt
 		Expect(stamped.Time).To(BeTemporally(">=", changed.Time))
 		Expect(found.Status.CompletedAt.Time).To(BeTemporally(">=", stamped.Time))
 		Expect(found.Status.CurrentRollout.Stamp).To(Equal(stampOf(ctx, w)))
 
-		Eventually(func() []string { return eventsOn(ctx, namespace, "Kicked") }).WithContext(ctx).Should(ConsistOf("restarting because of Secret c"))
+		Eventually(func() []string { return eventsOn(ctx, namespace, "Kicked") }).WithContext(ctx).
+			Should(ConsistOf("restarting because of Secret c"))
 		Expect(total(scrapeAll(ctx), counter)).To(BeNumerically(">", succeeded))
 		named := []string{`"request":"` + namespace + `/deployment-web"`, `"workload":"`}
-		Eventually(func() []string { return logged(append(named, `"to":"Succeeded"`, `"reason":"Succeeded"`)...) }).WithContext(ctx).Should(HaveLen(1))
+		Eventually(func() []string { return logged(append(named, `"to":"Succeeded"`, `"reason":"Succeeded"`)...) }).WithContext(ctx).
+			Should(HaveLen(1))
 		Expect(logged(append(named, `"msg":"restarted the workload"`)...)).To(HaveLen(1))
 		Expect(logged(before)).To(BeEmpty())
 		Expect(logged(after)).To(BeEmpty())
 	}, NodeTimeout(patience*2))
 })
 
-var _ = Describe("Why nothing happens", func() {
-	It("can be told from status alone", func(ctx SpecContext) {
+var _ = Describe("The reason for no restart", func() {
+	It("shows in status alone", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		only := func(name string, edit func(*v1alpha1.KickPolicySpec)) *v1alpha1.KickPolicy {
 			p := policyWith(namespace, func(s *v1alpha1.KickPolicySpec) {

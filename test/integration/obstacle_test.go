@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// podQuota permits so many Pods in a namespace.
+// podQuota limits the number of Pods in a namespace.
 func podQuota(namespace, pods string) *corev1.ResourceQuota {
 	return &corev1.ResourceQuota{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "small"},

@@ -26,7 +26,7 @@ func explained(ctx context.Context, w client.Object, arguments ...string) explai
 	return report
 }
 
-// pluginSituation is a state a workload may be in, with what KICK has to do about it.
+// pluginSituation is a state of a workload, with KICK's expected decision.
 type pluginSituation struct {
 	workload client.Object
 	// policy is changed by edit once it is no longer suspended.
@@ -83,7 +83,7 @@ func pluginSituations(namespace string) map[string]*pluginSituation {
 }
 
 var _ = Describe("kubectl kick explain", func() {
-	It("says what KICK then does, and no value", func(ctx SpecContext) {
+	It("predicts KICK's decision, and shows no value", func(ctx SpecContext) {
 		removeGitOps(ctx, fluxKinds...) // One of the policies asks a tool that is not there.
 		namespace := newNamespace(ctx)
 		all := pluginSituations(namespace)
@@ -105,7 +105,8 @@ var _ = Describe("kubectl kick explain", func() {
 		}
 		for name, situation := range all {
 			if !situation.unasked {
-				Eventually(func() error { _, err := requestOf(ctx, situation.workload); return err }).WithContext(ctx).Should(Succeed(), name)
+				Eventually(func() error { _, err := requestOf(ctx, situation.workload); return err }).WithContext(ctx).
+					Should(Succeed(), name)
 			}
 		}
 		nextSecond()
@@ -143,7 +144,8 @@ var _ = Describe("kubectl kick explain", func() {
 			report := explained(ctx, situation.workload)
 			Expect(report.Decision.Action).To(Equal(situation.action), "%s: %+v", name, report)
 			for _, as := range []string{"text", "json", "yaml"} {
-				Expect(shows(ctx, "explain", kubectlName(situation.workload), "-n", namespace, "-o", as)).NotTo(ContainSubstring(secretValue))
+				Expect(shows(ctx, "explain", kubectlName(situation.workload), "-n", namespace, "-o", as)).
+					NotTo(ContainSubstring(secretValue))
 			}
 			seen := explained(ctx, situation.workload, viewer...)
 			Expect(seen.Unseen).To(ContainElement(ContainSubstring("the ledger")), name)
@@ -196,7 +198,7 @@ var _ = Describe("kubectl kick explain", func() {
 		restarted(ctx, 0, w)
 	}, NodeTimeout(patience*2))
 
-	It("says that it cannot tell without the ledger, and what a name must look like", func(ctx SpecContext) {
+	It("gives no verdict without the ledger, and rejects wrong names", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		adopted(ctx, namespace, secret(namespace, "db", "1"), deployment(namespace, "first", envFromSecret("db")))
 		nextSecond()

@@ -13,16 +13,18 @@ import (
 )
 
 var _ = Describe("kubectl kick migrate", func() {
-	It("prints policies that can be applied, and under which KICK restarts what Reloader did", func(ctx SpecContext) {
+	It("prints valid policies that restart the same workloads as Reloader", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w, free := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db")), deployment(namespace, "free", envFromSecret("db"))
+		source, w, free := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db")),
+			deployment(namespace, "free", envFromSecret("db"))
 		w.Annotations = map[string]string{"secret.reloader.stakater.com/reload": "d.* , licence"}
 		create(ctx, source, w, free)
 		rolledOut(ctx, w, free)
 		out, complaints, err := kick(ctx, append([]string{"migrate", "-n", namespace}, member(ctx, namespace, "victor", "view")...)...)
 		Expect(err).NotTo(HaveOccurred(), complaints)
 		Expect(out).To(And(ContainSubstring("deployment/web"), ContainSubstring("the Secret licence is named")))
-		Expect(complaints).To(And(ContainSubstring("Not seen: the flags of Reloader"), ContainSubstring("Not seen: annotations of Secrets")))
+		Expect(complaints).To(And(ContainSubstring("Not seen: the flags of Reloader"),
+			ContainSubstring("Not seen: annotations of Secrets")))
 		kubectl(ctx, "apply", "-f", rawManifest(out))
 		plan := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reload"}}
 		settled(ctx, plan, 1, 1)
@@ -32,7 +34,7 @@ var _ = Describe("kubectl kick migrate", func() {
 		restarted(ctx, 0, free)
 	}, NodeTimeout(patience*2))
 
-	It("covers what Reloader restarts by its flags, and names the Rollout that KICK does not restart", func(ctx SpecContext) {
+	It("follows Reloader's flags, and names the Rollout that KICK does not restart", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		all, out := deployment(namespace, "all", envFromSecret("db")), deployment(namespace, "out", envFromSecret("db"))
 		out.Annotations = map[string]string{"example.com/auto": "false"}
@@ -47,11 +49,12 @@ var _ = Describe("kubectl kick migrate", func() {
 			Expect(k8s.Delete(ctx, info)).To(Succeed())
 			removeGitOps(ctx, "rollouts")
 		}, NodeTimeout(patience))
-		rollout := newObject(schema.GroupVersionKind{Group: "argoproj.io", Version: "v1alpha1", Kind: "Rollout"}, namespace, "front", object{
-			"spec": object{"template": object{"spec": object{"containers": []any{object{
-				"name": "app", "image": "front", "envFrom": []any{object{"secretRef": object{"name": "db"}}},
-			}}}}},
-		})
+		rollout := newObject(schema.GroupVersionKind{Group: "argoproj.io", Version: "v1alpha1", Kind: "Rollout"}, namespace, "front",
+			object{
+				"spec": object{"template": object{"spec": object{"containers": []any{object{
+					"name": "app", "image": "front", "envFrom": []any{object{"secretRef": object{"name": "db"}}},
+				}}}}},
+			})
 		create(ctx, secret(namespace, "db", "1"), info, all, out, rollout)
 		printed := shows(ctx, "migrate", "-n", namespace)
 		Expect(printed).To(And(ContainSubstring("--auto-reload-all"), ContainSubstring("rollout/front: KICK restarts Deployments")))

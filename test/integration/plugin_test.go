@@ -30,7 +30,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// kick runs the plugin as a user does, and returns what it prints.
+// kick runs the plugin as a user does.
 func kick(ctx context.Context, arguments ...string) (stdout, stderr string, err error) {
 	GinkgoHelper()
 	plugin, err := filepath.Abs("../../bin/kubectl-kick")
@@ -44,7 +44,7 @@ func kick(ctx context.Context, arguments ...string) (stdout, stderr string, err 
 	return out.String(), complaints.String(), err
 }
 
-// shows runs the plugin and returns what it prints to standard output.
+// shows runs the plugin, expects success and returns its standard output.
 func shows(ctx context.Context, arguments ...string) string {
 	GinkgoHelper()
 	out, complaints, err := kick(ctx, arguments...)
@@ -73,7 +73,7 @@ func nextNight() (v1alpha1.Schedule, string) {
 }
 
 var _ = Describe("kubectl kick status", func() {
-	It("shows what waits, for what, and until when", func(ctx SpecContext) {
+	It("shows each waiting workload with its reason and opening", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		viewer := member(ctx, namespace, "victor", "view")
 		Eventually(func() string {
@@ -85,7 +85,8 @@ var _ = Describe("kubectl kick status", func() {
 		rewrite(ctx, source, "2")
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 		Expect(shows(ctx, append([]string{"status", "-n", namespace}, viewer...)...)).To(And(
-			ContainSubstring("deployment/web"), ContainSubstring("OutsideSchedule"), ContainSubstring(opens), ContainSubstring("Secret/db")))
+			ContainSubstring("deployment/web"), ContainSubstring("OutsideSchedule"), ContainSubstring(opens),
+			ContainSubstring("Secret/db")))
 		Expect(shows(ctx, "status", "-A")).To(And(ContainSubstring("NAMESPACE"), ContainSubstring(namespace)))
 		var list v1alpha1.KickRequestList
 		Expect(json.Unmarshal([]byte(shows(ctx, "status", "deployment/web", "-n", namespace, "-o", "json")), &list)).To(Succeed())
@@ -97,7 +98,8 @@ var _ = Describe("kubectl kick status", func() {
 			p.Spec.Restart.QuietPeriod, p.Spec.Restart.MaxQuiet = lasts(time.Hour), lasts(2*time.Hour)
 		})
 		over := blocked(ctx, v1alpha1.ReasonQuietPeriod, w).Status.Causes[0].ChangedAt.Add(time.Hour).UTC().Format(time.RFC3339)
-		Expect(shows(ctx, append([]string{"status", "-n", namespace}, viewer...)...)).To(MatchRegexp(`deployment/web .*QuietPeriod +` + over + ` \(in`))
+		Expect(shows(ctx, append([]string{"status", "-n", namespace}, viewer...)...)).
+			To(MatchRegexp(`deployment/web .*QuietPeriod +` + over + ` \(in`))
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = night
 			p.Spec.Restart.QuietPeriod, p.Spec.Restart.MaxQuiet = lasts(0), lasts(0)
@@ -124,7 +126,8 @@ var _ = Describe("kubectl kick status", func() {
 var _ = Describe("kubectl kick restart", func() {
 	It("asks in the user's own name, and waits until the restart is live", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "2s"))
+		source, w := secret(namespace, "db", "1"),
+			deployment(namespace, "web", envFromSecret("db"), podLabel(testbed.LabelStartDelay, "2s"))
 		w.Spec.Replicas = ptr.To[int32](2)
 		adopted(ctx, namespace, source, w)
 		editor := member(ctx, namespace, "edith", "edit")
@@ -150,7 +153,8 @@ var _ = Describe("kubectl kick restart", func() {
 		Expect(err).To(HaveOccurred())
 		Expect(complaints).To(ContainSubstring("gave up waiting"))
 		nextSecond()
-		Expect(shows(ctx, "restart", "deployment/web", "-n", namespace, "--override", "--wait", "--timeout", patience.String())).To(ContainSubstring("Succeeded"))
+		Expect(shows(ctx, "restart", "deployment/web", "-n", namespace, "--override", "--wait", "--timeout", patience.String())).
+			To(ContainSubstring("Succeeded"))
 		restarted(ctx, 2, w)
 
 		By("showing it all on one axis")
@@ -170,7 +174,7 @@ var _ = Describe("kubectl kick restart", func() {
 			ContainSubstring("Openings"), ContainSubstring("█")))
 	}, NodeTimeout(patience*3))
 
-	It("is not for workloads that nobody manages", func(ctx SpecContext) {
+	It("refuses an unmanaged workload", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		create(ctx, deployment(namespace, "web"))
 		_, complaints, err := kick(ctx, "restart", "deployment/web", "-n", namespace)
@@ -180,7 +184,7 @@ var _ = Describe("kubectl kick restart", func() {
 })
 
 var _ = Describe("kubectl kick preview", func() {
-	It("lists workloads, overlaps and who is stale, and stores nothing", func(ctx SpecContext) {
+	It("lists workloads, overlaps and verdicts, and stores nothing", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		stale, fresh := deployment(namespace, "stale", envFromSecret("stale")), deployment(namespace, "fresh", envFromSecret("fresh"))
 		other := deployment(namespace, "other")
@@ -197,9 +201,11 @@ var _ = Describe("kubectl kick preview", func() {
 		var opens string
 		plan.Spec.Schedule, opens = nextNight()
 		out := shows(ctx, "preview", "-f", manifest(plan))
-		Expect(out).To(And(ContainSubstring("would be new"), ContainSubstring("opens "+opens), ContainSubstring("Workloads it would manage: 2"),
+		Expect(out).To(And(ContainSubstring("would be new"), ContainSubstring("opens "+opens),
+			ContainSubstring("Workloads it would manage: 2"),
 			MatchRegexp(`deployment/stale +Stale +wait: OutsideSchedule +- +Secret/stale`),
-			MatchRegexp(`deployment/fresh +Fresh +nothing +fresh +Secret/fresh`), ContainSubstring("KickPolicy fresh selects Deployment fresh, too")))
+			MatchRegexp(`deployment/fresh +Fresh +nothing +fresh +Secret/fresh`),
+			ContainSubstring("KickPolicy fresh selects Deployment fresh, too")))
 		Expect(out).NotTo(Or(ContainSubstring("deployment/other"), ContainSubstring(secretValue)))
 		var list v1alpha1.KickPolicyList
 		Expect(k8s.List(ctx, &list, client.InNamespace(namespace))).To(Succeed())
@@ -212,7 +218,8 @@ var _ = Describe("kubectl kick preview", func() {
 		unchecked := regexp.MustCompile(`\[(.*), <nil>: Invalid value: null: some validation rules were not checked.*\]`)
 		for name, edit := range map[string]func(*v1alpha1.KickPolicySpec){
 			"a schedule": func(s *v1alpha1.KickPolicySpec) {
-				s.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "60 25 * * *", Duration: "0s", TimeZone: "Mars/Base"})
+				s.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "60 25 * * *", Duration: "0s",
+					TimeZone: "Mars/Base"})
 			},
 			"a selector": func(s *v1alpha1.KickPolicySpec) { s.Discovery.WorkloadSelector = expression("app", "In") },
 			"the shape":  func(s *v1alpha1.KickPolicySpec) { s.Guard = "Sometimes" },
@@ -251,7 +258,7 @@ var _ = Describe("kubectl kick doctor", func() {
 		Eventually(func(g Gomega) {
 			out, complaints, err := kick(ctx, "doctor")
 			g.Expect(err).NotTo(HaveOccurred(), "%s%s", out, complaints)
-			g.Expect(out).To(And(ContainSubstring("0 problems"), ContainSubstring("leads"), ContainSubstring("refused a policy without sense")))
+			g.Expect(out).To(And(ContainSubstring("0 problems"), ContainSubstring("leads"), ContainSubstring("refused an invalid policy")))
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(patience))
 
@@ -260,7 +267,8 @@ var _ = Describe("kubectl kick doctor", func() {
 			Eventually(func(g Gomega) {
 				out, _, err := kick(ctx, "doctor")
 				g.Expect(err).To(HaveOccurred(), "a problem is an exit code")
-				g.Expect(out).To(And(MatchRegexp(`PROBLEM +Webhooks +guard.kick.dev is not registered`), ContainSubstring("helm upgrade --install kick"),
+				g.Expect(out).To(And(MatchRegexp(`PROBLEM +Webhooks +guard.kick.dev is not registered`),
+					ContainSubstring("helm upgrade --install kick"),
 					ContainSubstring("it asks no webhook")))
 			}).WithContext(ctx).Should(Succeed())
 		})
@@ -283,11 +291,12 @@ var _ = Describe("kubectl kick doctor", func() {
 		Eventually(func(g Gomega) {
 			out, _, err := kick(ctx, "doctor")
 			g.Expect(err).To(HaveOccurred())
-			g.Expect(out).To(And(MatchRegexp(`PROBLEM +Rights`), ContainSubstring("patch deployments.apps"), ContainSubstring("brings the roles back")))
+			g.Expect(out).To(And(MatchRegexp(`PROBLEM +Rights`), ContainSubstring("patch deployments.apps"),
+				ContainSubstring("brings the roles back")))
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(patience))
 
-	It("says what it may not see", func(ctx SpecContext) {
+	It("names the checks that the user has no right for", func(ctx SpecContext) {
 		out, _, err := kick(ctx, "doctor", "--as", "nobody-special", "-o", "json")
 		Expect(err).NotTo(HaveOccurred(), out)
 		var findings []map[string]string

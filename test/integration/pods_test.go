@@ -51,7 +51,7 @@ func unlabelled(ctx context.Context, label string, w client.Object) {
 	}
 }
 
-// rolledOutByHand makes the Pods of workloads ready that are held unready by their label, until the rollouts are complete.
+// rolledOutByHand releases the held and unready Pods of workloads until the rollouts are complete.
 func rolledOutByHand(ctx context.Context, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {

@@ -32,9 +32,12 @@ var _ = Describe("The status of a policy", func() {
 			reason string
 			want   status.Status
 		}{
-			policy("in-force", func(*v1alpha1.KickPolicy) {}):                                     {v1alpha1.ReasonSucceeded, status.CurrentStatus},
-			policy("suspended", func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }):           {v1alpha1.ReasonSuspended, status.CurrentStatus},
-			policy("no-schedule", func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = wrongWindow }): {v1alpha1.ReasonScheduleInvalid, status.FailedStatus},
+			policy("in-force", func(*v1alpha1.KickPolicy) {}): {v1alpha1.ReasonSucceeded,
+				status.CurrentStatus},
+			policy("suspended", func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }): {v1alpha1.ReasonSuspended,
+				status.CurrentStatus},
+			policy("no-schedule", func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = wrongWindow }): {v1alpha1.ReasonScheduleInvalid,
+				status.FailedStatus},
 			policy("no-selector", func(p *v1alpha1.KickPolicy) {
 				p.Spec.Discovery.WorkloadSelector = expression("app", "Foo", "x")
 			}): {v1alpha1.ReasonSelectorInvalid, status.FailedStatus},

@@ -66,7 +66,7 @@ func (r *receiver) serve(w http.ResponseWriter, request *http.Request) {
 	}
 }
 
-// answers has the receiver answer like this, and take no message; nil has it take them.
+// answers makes the receiver refuse messages with this handler. With nil it accepts them again.
 func (r *receiver) answers(answer http.HandlerFunc) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -114,7 +114,7 @@ func (r *receiver) hook(namespace, name string) *corev1.Secret {
 	}
 }
 
-// notification tells everything about a namespace through the Secret of that name.
+// notification subscribes the receiver in the named Secret to all events of a namespace.
 func notification(namespace, secret string, edits ...func(*v1alpha1.KickNotificationSpec)) *v1alpha1.KickNotification {
 	n := &v1alpha1.KickNotification{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: secret},
@@ -135,8 +135,8 @@ func inFormat(format v1alpha1.NotificationFormat) func(*v1alpha1.KickNotificatio
 	return func(s *v1alpha1.KickNotificationSpec) { s.Format = format }
 }
 
-// watching creates a notification with its Secret, and waits until it is in force. What ended before, such as the canaries, it
-// does not tell.
+// watching creates a notification with its Secret and waits until it is in force. The notification skips earlier restarts,
+// such as the canaries.
 func watching(ctx context.Context, r *receiver, n *v1alpha1.KickNotification) {
 	GinkgoHelper()
 	nextSecond()

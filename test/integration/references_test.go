@@ -95,7 +95,7 @@ var _ = Describe("A change of content", func() {
 		}
 		d.Spec.Selector.MatchLabels["app"], s.Spec.Selector.MatchLabels["app"], l.Spec.Selector.MatchLabels["app"] =
 			string(v1alpha1.Deployment), string(v1alpha1.StatefulSet), string(v1alpha1.DaemonSet)
-		// The longest names: of what the DaemonSet controller can make a revision of, and of all.
+		// The DaemonSet controller can name revisions for up to 242 characters. No name has more than 253.
 		long, longSource := daemonSet(namespace, longName(242), envFromSecret("long")), secret(namespace, "long", "1")
 		longest := deployment(namespace, longName(253), envFromSecret("long"))
 		adopted(ctx, namespace, sources[0], sources[1], sources[2], longSource, d, s, l, long, longest)
@@ -117,7 +117,7 @@ func longName(length int) string {
 	return string(name)
 }
 
-var _ = Describe("What is no change of content", func() {
+var _ = Describe("A write that changes no content", func() {
 	It("leaves everything alone: metadata, equal values, owner references", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := secret(namespace, "db", "same"), deployment(namespace, "web", envFromSecret("db"))
@@ -144,7 +144,7 @@ var _ = Describe("What is no change of content", func() {
 		}
 	}, NodeTimeout(patience*2))
 
-	It("includes the deletion of a source, but not its return with other content", func(ctx SpecContext) {
+	It("restarts nothing if it deletes a source, until the source returns with other content", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 
 		Expect(k8s.Delete(ctx, source)).To(Succeed())

@@ -36,7 +36,8 @@ func leader(ctx context.Context) testbed.PodProcess {
 // stampWrites counts KICK's writes of workloads of a namespace since the mark, by the codes of their answers.
 func stampWrites(namespace string, since testbed.AuditMark) map[int]int {
 	GinkgoHelper()
-	events, err := bed.Audit().Events(testbed.AuditFilter{User: kickUser, Verb: "patch", Resource: "deployments", Namespace: namespace, From: since})
+	events, err := bed.Audit().Events(testbed.AuditFilter{User: kickUser, Verb: "patch", Resource: "deployments", Namespace: namespace,
+		From: since})
 	Expect(err).NotTo(HaveOccurred())
 	codes := map[int]int{}
 	for _, e := range events {

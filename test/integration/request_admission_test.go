@@ -38,7 +38,8 @@ func granted(ctx context.Context, namespace, user string, verbs ...string) clien
 	GinkgoHelper()
 	role := &rbacv1.Role{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: user},
-		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{v1alpha1.GroupVersion.Group}, Resources: []string{"kickrequests"}, Verbs: verbs}},
+		Rules: []rbacv1.PolicyRule{{APIGroups: []string{v1alpha1.GroupVersion.Group}, Resources: []string{"kickrequests"},
+			Verbs: verbs}},
 	}
 	binding := &rbacv1.RoleBinding{
 		ObjectMeta: role.ObjectMeta,
@@ -54,7 +55,7 @@ func granted(ctx context.Context, namespace, user string, verbs ...string) clien
 }
 
 var _ = Describe("A request for a restart by hand", func() {
-	It("is taken from whoever may write it, in their own name, now", func(ctx SpecContext) {
+	It("needs the writer's own name and the present time", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, w)
@@ -70,9 +71,11 @@ var _ = Describe("A request for a restart by hand", func() {
 		}
 		refused(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }, "spec.manual.requestedBy", `write "alice"`)
 		refused(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = ago(time.Hour) }, "spec.manual.requestedAt", "within 5 minutes")
-		refused(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = ago(-time.Hour) }, "spec.manual.requestedAt", "within 5 minutes")
+		refused(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedAt = ago(-time.Hour) }, "spec.manual.requestedAt",
+			"within 5 minutes")
 		refused(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "another" }, "spec.targetRef.uid", string(w.UID))
-		refused(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Name, r.Name = "none", "deployment-none" }, "spec.targetRef.name", "no Deployment")
+		refused(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Name, r.Name = "none", "deployment-none" }, "spec.targetRef.name",
+			"no Deployment")
 
 		asked := asking(w, "alice")
 		Expect(alice.Create(ctx, asked)).To(Succeed())
@@ -89,7 +92,7 @@ var _ = Describe("A request for a restart by hand", func() {
 		Expect(bob.Patch(ctx, claimed, client.MergeFrom(asked))).To(MatchError(ContainSubstring("spec.manual.requestedBy")))
 	}, NodeTimeout(patience))
 
-	It("overrides for those who have the right, and for nobody else", func(ctx SpecContext) {
+	It("overrides only with the right to override", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		w := deployment(namespace, "web")
 		create(ctx, w)
@@ -97,13 +100,15 @@ var _ = Describe("A request for a restart by hand", func() {
 		olga := granted(ctx, namespace, "olga", "get", "create", "update", "patch", "override")
 		asked := asking(w, "alice")
 		asked.Spec.Manual.Override = true
-		Expect(alice.Create(ctx, asked)).To(MatchError(And(ContainSubstring("spec.manual.override"), ContainSubstring("no right to override kickrequests.kick.dev"))))
+		Expect(alice.Create(ctx, asked)).To(MatchError(And(ContainSubstring("spec.manual.override"),
+			ContainSubstring("no right to override kickrequests.kick.dev"))))
 		asked = asking(w, "olga")
 		asked.Spec.Manual.Override, asked.Spec.Manual.Reason = true, "incident 42"
 		Expect(olga.Create(ctx, asked)).To(Succeed())
 		again := asked.DeepCopy()
 		again.Spec.Manual.RequestedAt, again.Spec.Manual.RequestedBy = metav1.NewMicroTime(time.Now().Truncate(time.Microsecond)), "alice"
-		Expect(alice.Patch(ctx, again, client.MergeFrom(asked))).To(MatchError(ContainSubstring("spec.manual.override")), "not even where it stands already")
+		Expect(alice.Patch(ctx, again, client.MergeFrom(asked))).
+			To(MatchError(ContainSubstring("spec.manual.override")), "not even where it stands already")
 		again.Spec.Manual.Override = false
 		Expect(alice.Patch(ctx, again, client.MergeFrom(asked))).To(Succeed())
 	}, NodeTimeout(patience))

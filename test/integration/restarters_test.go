@@ -17,7 +17,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// foreigner is somebody with every right on workloads whom KICK has never heard of.
+// foreigner has every right on workloads, and is not exempt from the guard.
 const foreigner = "system:serviceaccount:argocd:argocd-server"
 
 // as is a client of another user who may do everything.
@@ -50,7 +50,8 @@ var restarts = map[string]func(ctx context.Context, w client.Object) error{
 	},
 	"server-side apply": func(ctx context.Context, w client.Object) error {
 		manifest := rawManifest(fmt.Sprintf("apiVersion: apps/v1\nkind: %s\nmetadata: {name: %s, namespace: %s}\n"+
-			"spec: {template: {metadata: {annotations: {%s: applied}}}}\n", kindOf(w), w.GetName(), w.GetNamespace(), v1alpha1.RestartedAtAnnotation))
+			"spec: {template: {metadata: {annotations: {%s: applied}}}}\n", kindOf(w), w.GetName(), w.GetNamespace(),
+			v1alpha1.RestartedAtAnnotation))
 		_, err := bed.Kubectl(ctx, "apply", "--server-side", "--force-conflicts", "-f", manifest)
 		return err
 	},

@@ -21,7 +21,7 @@ var _ = Describe("A Secret whose annotations change all the time", func() {
 		namespace, source, w := adoptedWeb(ctx)
 		mark := bed.Audit().Mark()
 
-		// Whoever writes the content writes the annotations, too, so that nothing but the content tells the one from the other.
+		// One field manager writes both content and annotations, so KICK must read the content to see a change.
 		beating, stop := context.WithCancel(ctx)
 		var heart sync.WaitGroup
 		heart.Go(func() {

@@ -53,7 +53,7 @@ func (s *scaler) run(ctx context.Context) {
 	defer close(s.done)
 	for ctx.Err() == nil {
 		body := fmt.Sprintf(`{"metadata":{"annotations":{%q:"%d"}},"spec":{"replicas":%d}}`, tick, s.last+1, replicasAt(s.last+1))
-		// What was begun is ended, so that the last tick is known.
+		// The patch finishes even after a stop, so the last tick is known.
 		if k8s.Patch(context.WithoutCancel(ctx), s.w.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(body))) == nil {
 			s.last++
 		}
@@ -126,8 +126,8 @@ func keep(ctx context.Context, w client.Object) {
 	}
 }
 
-// watchFields watches the Deployments of a namespace. What it returns ends the watch and lists where a field that belongs
-// to a scaler was not what the scaler had last written.
+// watchFields watches the Deployments of a namespace. The returned function ends the watch and lists the scalers' writes
+// that were undone.
 func watchFields(ctx context.Context, namespace string) func() []string {
 	GinkgoHelper()
 	watching, err := kubernetes.NewForConfig(bed.RESTConfig())

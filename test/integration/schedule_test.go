@@ -80,7 +80,8 @@ var _ = Describe("A schedule", startsFirst, func() {
 		namespace := newNamespace(ctx)
 		sources := []*corev1.Secret{secret(namespace, "a", "1"), secret(namespace, "b", "1"), secret(namespace, "c", "1")}
 		workloads := []client.Object{
-			deployment(namespace, "a", envFromSecret("a")), statefulSet(namespace, "b", envFromSecret("b")), daemonSet(namespace, "c", envFromSecret("c")),
+			deployment(namespace, "a", envFromSecret("a")), statefulSet(namespace, "b", envFromSecret("b")),
+			daemonSet(namespace, "c", envFromSecret("c")),
 		}
 		adopted(ctx, namespace, sources[0], sources[1], sources[2], workloads[0], workloads[1], workloads[2])
 		plan := everything(namespace)
@@ -164,7 +165,7 @@ var _ = Describe("The quiet period", func() {
 		Expect(causesOf(found)).To(Equal("Secret/tls Secret/db ConfigMap/cfg"))
 	}, NodeTimeout(patience*2))
 
-	It("leaves a rollout to whoever changes source and template together", func(ctx SpecContext) {
+	It("adds no restart when source and template change together", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := configMap(namespace, "cfg", "1"), deployment(namespace, "web", envFromConfigMap("cfg"))
 		create(ctx, source, w)

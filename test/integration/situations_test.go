@@ -22,11 +22,11 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// situation is a workload with its sources, its policy and what happens to them: all drawn at random, none aware of any
-// other. What happens is in three acts: KICK acts, then it may only watch since the policy is suspended, then it is away.
+// situation is a random workload with its sources, its policy and its steps. Situations are independent. Each has three
+// acts: KICK acts, then the policy is suspended, then KICK is down.
 type situation struct {
 	name, namespace string
-	// told is how it was drawn, for whoever reads of a failure.
+	// told describes the draws, for failure messages.
 	told []string
 
 	workload client.Object
@@ -35,7 +35,7 @@ type situation struct {
 	// neighbour restarts under the same policy when the workload wants to, nil for none, and that takes long.
 	neighbour client.Object
 
-	// unready Pods are held unready, onDelete ones replaced by nobody, and rolling is a rollout that does not end.
+	// unready holds Pods unready, onDelete leaves them in place, and rolling starts a rollout that never ends.
 	unready, onDelete, rolling, paused bool
 	// hurried is true where a rollout may take a second only, which on a busy machine it does not keep to.
 	hurried bool
@@ -43,10 +43,10 @@ type situation struct {
 	acting, restarts bool
 
 	watched, away []step
-	// edit is what the policy has become when KICK comes back.
+	// edit changes the policy while KICK is down.
 	edit func(*v1alpha1.KickPolicySpec)
 
-	// What there is when KICK comes back: what explain says, the number of revisions, and the stamp.
+	// These fields hold the state just before KICK returns.
 	foretold  explain.Report
 	revisions int
 	stamp     string
@@ -80,7 +80,7 @@ func drawSituation(numbers *rand.Rand, namespace, name string) *situation {
 	return d.situation
 }
 
-// chance is true once in so many times.
+// chance is true with the probability 1/of.
 func (d draw) chance(of int) bool { return d.IntN(of) == 0 }
 
 func (d draw) tell(format string, args ...any) { d.told = append(d.told, fmt.Sprintf(format, args...)) }
@@ -89,8 +89,10 @@ func pick[T any](d draw, from []T) T { return from[d.IntN(len(from))] }
 
 // ways of reading a Secret or a ConfigMap. An envOfKey reads one key, the others all.
 var (
-	secretWays    = map[string]func(string) use{"env": envOfSecretKey, "envFrom": envFromSecret, "volume": secretVolume, "optional": optionalSecret}
-	configMapWays = map[string]func(string) use{"env": envOfConfigMapKey, "envFrom": envFromConfigMap, "volume": func(name string) use { return configMapVolume(name, "") }}
+	secretWays = map[string]func(string) use{"env": envOfSecretKey, "envFrom": envFromSecret, "volume": secretVolume,
+		"optional": optionalSecret}
+	configMapWays = map[string]func(string) use{"env": envOfConfigMapKey, "envFrom": envFromConfigMap,
+		"volume": func(name string) use { return configMapVolume(name, "") }}
 )
 
 func (d draw) drawWorkload() {
@@ -149,7 +151,7 @@ func (d draw) drawWorkload() {
 	}
 }
 
-// drawBefore draws what KICK does before it may only watch.
+// drawBefore draws the first act.
 func (d draw) drawBefore() {
 	d.acting = d.chance(2)
 	if d.acting {
@@ -206,7 +208,7 @@ func (d draw) steps() []step {
 	return steps
 }
 
-// take draws one of the steps, and keeps in mind what that means for the workload.
+// take draws a step and records its effect on the workload.
 func (d draw) take(when string, from []step) step {
 	drawn := pick(d, from)
 	d.tell("%s: %s", when, drawn.name)
@@ -359,7 +361,7 @@ func askByHand(ctx context.Context, w client.Object, override bool) {
 	}).WithContext(ctx).Should(Succeed())
 }
 
-// recreate makes a workload of the same name anew.
+// recreate deletes a workload and creates another of the same name.
 func recreate(ctx context.Context, w client.Object) {
 	GinkgoHelper()
 	refresh(ctx, w)

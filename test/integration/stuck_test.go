@@ -30,8 +30,7 @@ func impatient(namespace string) *v1alpha1.KickPolicy {
 	return p
 }
 
-// unready is a use of nothing: the Pods run and are not ready until somebody says so, like a process that is given a bad
-// value.
+// unready keeps running Pods unready until the spec releases them, like a process with a bad value.
 var unready = podLabel(testbed.LabelNeverReady, "true")
 
 // stampedAgain waits until a workload carries another stamp than the given one, and returns it.
@@ -88,7 +87,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		restarted(ctx, 2, w)
 	}, NodeTimeout(patience*3))
 
-	It("lets the mended content through to a StatefulSet, and says what else that needs", func(ctx SpecContext) {
+	It("lets the mended content through to a StatefulSet, and says that a Pod must be deleted", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "good")
 		w := statefulSet(namespace, "web", envFromSecret("db"), unready)
@@ -236,7 +235,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 
 })
 
-// everywhereIn has a DaemonSet run on all Nodes of a story, whatever is wrong with them, as agents do.
+// everywhereIn runs a DaemonSet on all Nodes of a story, whatever their taints.
 func everywhereIn(story string) use {
 	return func(t *corev1.PodTemplateSpec) {
 		t.Spec.NodeSelector = map[string]string{nodeLabel: story}

@@ -71,7 +71,7 @@ var _ = BeforeSuite(func(ctx context.Context) {
 		"--wait", "--timeout", "3m")
 }, NodeTimeout(15*time.Minute))
 
-// startTestbed starts a control plane and makes it that of the specs.
+// startTestbed starts a control plane and points bed and k8s at it.
 func startTestbed(ctx context.Context) {
 	GinkgoHelper()
 	manager, err := filepath.Abs("../../bin/manager")

@@ -48,7 +48,7 @@ func tracesOf(c *collector.Collector, w client.Object) []map[string]collector.Sp
 }
 
 var _ = Describe("Traces", startsFirst, func() {
-	It("tell where the time between a change and the end of its restart went, and hold up no restart", func(ctx SpecContext) {
+	It("show the stages from a change to the end of its restart, and hold up no restart", func(ctx SpecContext) {
 		c := collecting(collector.Loopback)
 		namespace := newNamespace(ctx)
 		const before, after, quiet = "value-of-yesterday", "value-of-tonight", 5 * time.Second
@@ -111,11 +111,13 @@ func checkTrace(ctx context.Context, spans map[string]collector.Span, found *v1a
 	Expect(root.End()).To(BeTemporally("==", found.Status.CompletedAt.Time))
 
 	Expect(collector.Attributes(root.Attributes)).To(And(
-		HaveKeyWithValue("kick.request", found.Name), HaveKeyWithValue("kick.phase", "Succeeded"), HaveKeyWithValue("kick.reason", "Succeeded"),
+		HaveKeyWithValue("kick.request", found.Name), HaveKeyWithValue("kick.phase", "Succeeded"),
+		HaveKeyWithValue("kick.reason", "Succeeded"),
 		HaveKeyWithValue("kick.stamp", current.Stamp), HaveKeyWithValue("kick.revision", current.Revision)))
 	Expect(root.Events).To(HaveLen(1))
 	Expect(collector.At(root.Events[0].TimeUnixNano)).To(BeTemporally("==", changed))
-	Expect(collector.Attributes(root.Events[0].Attributes)).To(Equal(map[string]string{"kick.source.kind": "Secret", "kick.source.name": "db"}))
+	Expect(collector.Attributes(root.Events[0].Attributes)).
+		To(Equal(map[string]string{"kick.source.kind": "Secret", "kick.source.name": "db"}))
 	Expect(root.Status.GetCode()).To(Equal(tracepb.Status_STATUS_CODE_UNSET))
 	version, err := exec.CommandContext(ctx, "../../bin/manager", "--version").Output()
 	Expect(err).NotTo(HaveOccurred())

@@ -20,8 +20,8 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// These stories are about minutes, so they pass together.
-var _ = Describe("Minutes later", Ordered, func() {
+// These stories share one wait. Only the specs labelled long need it to last minutes.
+var _ = Describe("After a wait", Ordered, func() {
 	const waiters = 20
 	var (
 		namespace, busy string
@@ -66,19 +66,20 @@ var _ = Describe("Minutes later", Ordered, func() {
 		restarted(ctx, 1, paused)
 	}, NodeTimeout(patience))
 
-	It("the Pods of workloads with update strategy OnDelete still run; the request ends when somebody replaces them", func(ctx SpecContext) {
-		reasonOf(ctx, v1alpha1.ReasonAwaitingManualReplacement, manual...)
-		for _, w := range manual {
-			for _, pod := range podsOf(ctx, w) {
-				Expect(pod.Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation), "KICK deleted a Pod")
+	It("the Pods of workloads with update strategy OnDelete still run; the request ends when somebody replaces them",
+		func(ctx SpecContext) {
+			reasonOf(ctx, v1alpha1.ReasonAwaitingManualReplacement, manual...)
+			for _, w := range manual {
+				for _, pod := range podsOf(ctx, w) {
+					Expect(pod.Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation), "KICK deleted a Pod")
+				}
+				deletePods(ctx, w)
 			}
-			deletePods(ctx, w)
-		}
-		reached(ctx, v1alpha1.PhaseSucceeded, manual...)
-		restarted(ctx, 1, manual...)
-	}, NodeTimeout(patience))
+			reached(ctx, v1alpha1.PhaseSucceeded, manual...)
+			restarted(ctx, 1, manual...)
+		}, NodeTimeout(patience))
 
-	It("the first opening restarts each of those that waited once", func(ctx SpecContext) {
+	It("the first opening restarts each waiting workload once", func(ctx SpecContext) {
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
 		reached(ctx, v1alpha1.PhaseSucceeded, waiting...)
 		restarted(ctx, 1, waiting...)
@@ -111,7 +112,7 @@ var _ = Describe("Minutes later", Ordered, func() {
 		restarted(ctx, 2, stuck)
 	}, NodeTimeout(patience*2))
 
-	It("the Pods of a lost Node have come back elsewhere, with the content of then", longStory, func(ctx SpecContext) {
+	It("the Pods of a lost Node have come back elsewhere, with the current content", longStory, func(ctx SpecContext) {
 		Eventually(func(g Gomega) {
 			g.Expect(complete(ctx, bereft)).To(BeTrue())
 			g.Expect(podsOf(ctx, bereft)).To(HaveEach(HaveField("Spec.NodeName", Not(Equal(gone.Name)))))

@@ -26,7 +26,8 @@ func envFromSecret(name string) use {
 
 func envFromConfigMap(name string) use {
 	return func(t *corev1.PodTemplateSpec) {
-		app(t).EnvFrom = append(app(t).EnvFrom, corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: named(name)}})
+		app(t).EnvFrom = append(app(t).EnvFrom,
+			corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: named(name)}})
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 // browserEnv names the browser; without it the usual names are looked for.
 const browserEnv = "KICK_TEST_BROWSER"
 
-// patience ends what has failed; nothing is asserted about time.
+// patience only ends a test that has failed.
 const patience = 2 * time.Minute
 
 // browser returns the path of a Chromium, and skips the test where there is none.
@@ -38,7 +38,7 @@ func browser(t *testing.T) string {
 	return ""
 }
 
-// startBrowser starts a browser that ends with the test and speaks to nobody.
+// startBrowser starts an offline browser that ends with the test.
 func startBrowser(t *testing.T) context.Context {
 	t.Helper()
 	options := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]),
@@ -68,15 +68,15 @@ type view struct {
 	width  int64
 }
 
-// sight is what is seen of a page.
+// sight holds the observations of a page.
 type sight struct {
 	layout     layout
 	screenshot []byte
-	// requests are for anything but the page itself, complaints what it writes to the console.
+	// requests lists loads other than the page itself. complaints holds the console's output.
 	requests, complaints []string
 }
 
-// witness notes what a page does.
+// witness records a page's activity.
 type witness struct {
 	mu    sync.Mutex
 	url   string

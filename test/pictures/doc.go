@@ -1,3 +1,3 @@
-// Package pictures looks at the drawings and pages of the kubectl plugin with a real browser: the golden files of its tests,
-// which are what it writes. It is a module of its own, so that nothing of a browser is among the product's dependencies.
+// Package pictures opens the kubectl plugin's drawings and pages in a real browser. It takes them from the plugin's golden
+// files. It is a separate module, which keeps the browser's driver out of KICK's dependencies.
 package pictures

@@ -8,7 +8,7 @@ import (
 	"image/png"
 )
 
-// measure is what the browser computes of a page: see measure.js.
+// measure holds the result of measure.js.
 //
 //go:embed measure.js
 var measure string
@@ -29,7 +29,7 @@ type box struct {
 	X, Y, Width, Height float64
 }
 
-// text of a drawing. Contrast is that between it and what is behind it, between 1 and 21.
+// text is a text in a drawing. Its contrast with the background lies between 1 and 21.
 type text struct {
 	Text     string
 	Box      box
@@ -47,14 +47,13 @@ func (b box) overlaps(c box) bool {
 	return b.X+b.Width > c.X+rim && c.X+c.Width > b.X+rim && b.Y+b.Height > c.Y+rim && c.Y+c.Height > b.Y+rim
 }
 
-// readable is the contrast that the Web Content Accessibility Guidelines 2 ask of text, at level AA, and small what is too
-// small to be read.
+// readable is the contrast that WCAG 2 requires at level AA. small is the size limit for legible text.
 const (
 	readable = 4.5
 	small    = 10
 )
 
-// faults lists what is wrong with a page as it was seen.
+// faults lists the defects of a page.
 func (s sight) faults(as view) []string {
 	var faults []string
 	add := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }

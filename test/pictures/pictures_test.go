@@ -73,7 +73,7 @@ func write(t *testing.T, name, content string) string {
 	return "file://" + path
 }
 
-// What the other test finds no fault with could be found fault with.
+// This test proves that the checks can fail.
 func TestFaultsAreFound(t *testing.T) {
 	ctx := startBrowser(t)
 	const drawing = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 300 200" width="300" height="200" style="background: #ffffff">%s</svg>`

@@ -23,8 +23,7 @@ const (
 // RESTConfig is the access of an administrator.
 func (t *Testbed) RESTConfig() *rest.Config { return t.configOf(userAdmin) }
 
-// As is the access of somebody else, who has the rights that RBAC gives. The
-// audit log names this user.
+// As impersonates a user, with the rights that RBAC gives. The audit log names this user.
 func (t *Testbed) As(user string, groups ...string) *rest.Config {
 	config := t.RESTConfig()
 	config.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: groups}
@@ -34,16 +33,15 @@ func (t *Testbed) As(user string, groups ...string) *rest.Config {
 // Kubeconfig is the path of the administrator's kubeconfig.
 func (t *Testbed) Kubeconfig() string { return client.Kubeconfig(t.options.Dir) }
 
-// Binaries are those that the testbed was started with.
+// Binaries returns the testbed's executables.
 func (t *Testbed) Binaries() Binaries { return t.options.Binaries }
 
-// Kubectl runs kubectl as the administrator and returns what it prints.
+// Kubectl runs kubectl as the administrator and returns its output.
 func (t *Testbed) Kubectl(ctx context.Context, arguments ...string) (string, error) {
 	return run(client.Command(ctx, t.options.Dir, t.options.Binaries.Kubectl, arguments...))
 }
 
-// Helm runs helm as the administrator, with settings and caches of its own, and
-// returns what it prints.
+// Helm runs helm as the administrator, with private settings and caches, and returns its output.
 func (t *Testbed) Helm(ctx context.Context, arguments ...string) (string, error) {
 	return run(client.Command(ctx, t.options.Dir, t.options.Binaries.Helm, arguments...))
 }

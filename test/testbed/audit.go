@@ -23,7 +23,7 @@ const (
 // AuditEvent is a request that the API server answered.
 type AuditEvent struct {
 	Time time.Time
-	// User is who acted; Impersonator is who asked to act so, if anybody.
+	// User is the effective user. Impersonator is the real user, if they differ.
 	User         string
 	Impersonator string
 	UserAgent    string
@@ -35,7 +35,7 @@ type AuditEvent struct {
 	Name         string
 	URI          string
 	Code         int
-	// Annotations are what admission and others add.
+	// Annotations come from admission and authorization.
 	Annotations map[string]string
 }
 
@@ -66,8 +66,7 @@ type AuditCount struct {
 	Count    int
 }
 
-// AuditLog reads what was asked of the API server. Requests of the control plane
-// itself are not in it, and a watch appears when it ends.
+// AuditLog reads the requests to the API server, except the control plane's own. A watch appears when it ends.
 type AuditLog struct{ path string }
 
 // Audit is the audit log of the testbed.
@@ -175,7 +174,7 @@ func (e AuditEvent) kind() string {
 	return kind
 }
 
-// auditRecord is the part of a line of the log that is of interest.
+// auditRecord holds the fields of a log line that the testbed reads.
 type auditRecord struct {
 	RequestURI               string
 	Verb                     string

@@ -40,7 +40,7 @@ type moduleFolder struct{ module, folder string }
 
 const crdFolder = "crds"
 
-// kubernetesCommands are what a control plane and its users run.
+// kubernetesCommands are the binaries of a Kubernetes release that the testbed needs.
 var kubernetesCommands = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"}
 
 var (

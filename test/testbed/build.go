@@ -10,9 +10,8 @@ import (
 
 // BuildOptions say which binaries are wanted, and where they are kept.
 type BuildOptions struct {
-	// Kubernetes is the version of the control plane, such as 1.30 or 1.30.3. By
-	// default it is that of the variable KUBERNETES, and without one the version
-	// that is ready soonest.
+	// Kubernetes is the version of the control plane, such as 1.30 or 1.30.3. The default is the variable KUBERNETES, or else
+	// the version that is ready soonest.
 	Kubernetes string
 	// Root is the root of KICK's repository; by default it is found by walking
 	// up from the working folder.
@@ -24,10 +23,8 @@ type BuildOptions struct {
 	Out io.Writer
 }
 
-// Build provides the binaries of all components. It builds those whose sources,
-// modules or toolchain changed since the last call; a call that finds everything
-// up to date takes less than a second. Several calls may run at the same time,
-// also in different processes.
+// Build provides the binaries of all components. It rebuilds a component whose sources, modules or toolchain changed.
+// Otherwise it takes under a second. Concurrent calls are safe, even from different processes.
 func Build(ctx context.Context, options BuildOptions) (Binaries, error) {
 	b, err := newBuilder(ctx, options)
 	if err != nil {
@@ -39,7 +36,7 @@ func Build(ctx context.Context, options BuildOptions) (Binaries, error) {
 	}
 	companions, err := b.ensure(ctx, companionsPart)
 	if err != nil {
-		return Binaries{}, fmt.Errorf("build what goes with Kubernetes: %w", err)
+		return Binaries{}, fmt.Errorf("build etcd, Helm, KWOK and cert-manager: %w", err)
 	}
 	return kubernetes.binariesWith(companions), nil
 }

@@ -19,11 +19,10 @@ func cacheFolder(named string) (string, error) {
 	return filepath.Join(user, "kick", "testbed"), err
 }
 
-// entry is a folder of the cache. Its name identifies its content, so that what is
-// there is right.
+// entry is a folder of the cache. Its name identifies its content, so it is never stale.
 type entry struct {
 	cache string
-	// part is what the content is a version of.
+	// part names the component.
 	part    string
 	content string
 }
@@ -88,12 +87,10 @@ func (e entry) create(work func(folder string) error) error {
 	return nil
 }
 
-// keepUnused is how long a content that nobody asks for stays in the cache. Other
-// clones of the repository may be at other commits.
+// keepUnused is how long an unused entry stays in the cache. Other clones may be at other commits.
 const keepUnused = 14 * 24 * time.Hour
 
-// removeUnused removes the versions of the same part that nobody has asked for in a
-// long time.
+// removeUnused removes the part's versions that were unused for keepUnused.
 func (e entry) removeUnused() error {
 	versions := filepath.Dir(e.folder())
 	contents, err := os.ReadDir(versions)

@@ -17,19 +17,16 @@ import (
 	"time"
 )
 
-// buildFlags make a binary that is the same wherever it is built. The tag is that of
-// the manager, which so shares the compiled packages.
+// buildFlags make a reproducible binary. The manager uses the same tag, so both share compiled packages.
 var buildFlags = []string{"-trimpath", "-buildvcs=false", "-tags=grpcnotrace"}
 
-// linkFlags are those of every component; a file "ldflags" in its folder holds
-// more, such as a version to report.
+// linkFlags apply to every component. A file "ldflags" in the component's folder adds more, such as its version.
 const (
 	linkFlags     = "-s -w"
 	linkFlagsFile = "ldflags"
 )
 
-// contentHash identifies what a component is built from: its sources, its
-// module files (and with them all dependencies), the flags and the toolchain.
+// contentHash hashes a component's sources, module files, flags and toolchain.
 func contentHash(source, toolchain string) (string, error) {
 	hash := sha256.New()
 	_, _ = fmt.Fprintln(hash, toolchain, runtime.GOOS, runtime.GOARCH, buildFlags, linkFlags)
@@ -79,7 +76,7 @@ func copyModuleFolder(ctx context.Context, source string, from moduleFolder, to 
 	return nil
 }
 
-// goTool runs the go command in a folder and returns what it prints.
+// goTool runs the go command in a folder and returns its output.
 func goTool(ctx context.Context, folder string, arguments ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "go", arguments...)
 	cmd.Dir = folder
@@ -88,10 +85,9 @@ func goTool(ctx context.Context, folder string, arguments ...string) (string, er
 	return output(cmd)
 }
 
-// output runs a command and returns what it prints, or an error that ends with
-// the last lines of its complaint.
+// output runs a command and returns its standard output. An error includes the end of its standard error.
 func output(cmd *exec.Cmd) (string, error) {
-	// What the command starts, such as compilers, has to end with it.
+	// The command's children, such as compilers, must end with it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second

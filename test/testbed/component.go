@@ -30,7 +30,7 @@ const (
 const (
 	// bootTimeout bounds the start of one component, on a busy machine.
 	bootTimeout = 2 * time.Minute
-	// componentGrace is what a component gets to end after SIGTERM.
+	// componentGrace is the time that a component gets to end after SIGTERM.
 	componentGrace = 15 * time.Second
 	pollInterval   = 50 * time.Millisecond
 )
@@ -150,8 +150,7 @@ type launch struct {
 	ready func(context.Context) error
 }
 
-// boot starts a component for the first time, with free ports. A port may be
-// taken by somebody else between choice and use; then others are chosen.
+// boot starts a component for the first time. It chooses other ports if another process takes one first.
 func (t *Testbed) boot(ctx context.Context, name string, ports int, plan func(ports []int) launch) error {
 	const attempts = 5
 	var err error
@@ -203,7 +202,7 @@ func fileSize(path string) int64 {
 	return info.Size()
 }
 
-// logTail returns the last lines of what was logged after offset.
+// logTail returns the last lines of a log after offset.
 func logTail(path string, offset int64) string {
 	file, err := os.Open(path)
 	if err != nil {

@@ -24,7 +24,7 @@ func TestPodProcessesSurviveARestartOfTheAPIServer(t *testing.T) {
 	if server.Running() {
 		t.Fatal("the API server still runs")
 	}
-	// What happens meanwhile is reported afterwards.
+	// The kubelet reports this after the outage.
 	before.Kill()
 	if err := server.Start(t.Context()); err != nil {
 		t.Fatal(err)

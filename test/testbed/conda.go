@@ -43,7 +43,7 @@ func findPackageManager() (string, error) {
 // install puts the binaries of a release into a folder, and nothing else.
 func (r release) install(ctx context.Context, manager, folder string) error {
 	environment := filepath.Join(folder, "environment")
-	// What the packages depend on are libraries that these binaries do not load.
+	// These binaries load none of the libraries that the packages depend on.
 	_, err := output(exec.CommandContext(ctx, manager, "create", "--yes", "--no-deps",
 		"--prefix", environment, "--override-channels", "--channel", "conda-forge",
 		r.specification(serverPackage), r.specification(clientPackage)))
@@ -76,8 +76,7 @@ const (
 
 func (r release) specification(name string) string { return name + "=" + r.version + "=" + r.build }
 
-// verify compares the checksum of a package, by which the package manager has
-// judged what it loaded, with the one that is expected.
+// verify compares the pinned checksum with the checksum that the package manager verified.
 func (r release) verify(environment, name string, want sha256Sum) error {
 	record := filepath.Join(environment, "conda-meta", fmt.Sprintf("%s-%s-%s.json", name, r.version, r.build))
 	content, err := os.ReadFile(record)

@@ -17,9 +17,8 @@ import (
 const (
 	serviceRange        = "10.96.0.0/16"
 	kubernetesServiceIP = "10.96.0.1"
-	// advertiseAddress stands for the API server in the EndpointSlice of the
-	// kubernetes Service. Nobody dials it; it only frees the testbed from
-	// needing a network interface besides the loopback one.
+	// advertiseAddress stands for the API server in the EndpointSlice of the kubernetes Service. No process dials it. Without
+	// it, the API server would need a network interface besides loopback.
 	advertiseAddress = "192.0.2.1"
 )
 
@@ -70,9 +69,8 @@ func (t *Testbed) startAPIServer(ctx context.Context) error {
 	return t.writeKubeconfigs()
 }
 
-// StartSecondAPIServer starts another API server on the same etcd, as the component
-// SecondAPIServer, and returns an administrator's access to it. Nobody else uses
-// it, and what it is asked is not in the audit log. It may be called once.
+// StartSecondAPIServer starts the component SecondAPIServer on the same etcd, and returns an administrator's access to it.
+// No other component uses this server, and it writes no audit log. Call it at most once.
 func (t *Testbed) StartSecondAPIServer(ctx context.Context) (*rest.Config, error) {
 	server, err := t.bootAPIServer(ctx, SecondAPIServer)
 	if err != nil {
@@ -121,7 +119,7 @@ func (t *Testbed) apiServerArguments(port int) []string {
 		"--allow-privileged=true",
 		"--egress-selector-config-file=" + t.egressFile(),
 		"--profiling=false",
-		// Without it, a stop waits for watches that nobody ends.
+		// Without this flag, open watches block a stop.
 		"--shutdown-watch-termination-grace-period=5s",
 	}
 }
@@ -162,8 +160,7 @@ func (t *Testbed) startScheduler(ctx context.Context) error {
 	})
 }
 
-// servingArguments are those that the controller manager and the scheduler
-// share.
+// servingArguments returns the flags that the controller manager and the scheduler share.
 func servingArguments(kubeconfig string, port int) []string {
 	return []string{
 		"--kubeconfig=" + kubeconfig,

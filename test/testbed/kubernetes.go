@@ -52,8 +52,7 @@ func (b *builder) kubernetes(ctx context.Context, wanted string) (controlPlane, 
 	return b.obtain(ctx, releases)
 }
 
-// obtain fills the cache with the newest of the releases that can be installed, or
-// else with the one that can be built.
+// obtain fills the cache with the newest installable release, or else builds Kubernetes from source.
 func (b *builder) obtain(ctx context.Context, releases []release) (controlPlane, error) {
 	err := fmt.Errorf("it has no %s for %s", versionsOf(releases), platform)
 	if i := slices.IndexFunc(releases, release.packaged); i >= 0 {
@@ -81,7 +80,7 @@ func (b *builder) reportKubernetes(format string, arguments ...any) {
 	b.report(kubernetesPart.name, format, arguments...)
 }
 
-// namedBinaries are those in the folder that the user names.
+// namedBinaries takes the binaries from the user's folder.
 func namedBinaries(ctx context.Context, folder, wanted string) (controlPlane, error) {
 	if folder == "" {
 		return controlPlane{}, fmt.Errorf("%s is not set", folderVariable)

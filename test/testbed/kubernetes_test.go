@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// The releases of these tests: one that a package manager has, and one that is
-// compiled, from a program of three lines.
+// These tests know two releases. One is a package, and the other compiles from a three-line program.
 const packagedVersion, compiledSource = "1.30.3", "1.37.2"
 
 func TestTheControlPlaneComesFromWhereItIsReadySoonest(t *testing.T) {
@@ -32,7 +31,8 @@ func TestTheControlPlaneComesFromWhereItIsReadySoonest(t *testing.T) {
 		},
 		"a package manager, if the cache has nothing": {
 			manager: installs, want: packagedVersion,
-			said: []string{"KUBERNETES_BIN is not set", "not from the cache: it has no 1.37.2, 1.30.3", "installing 1.30.3 from conda-forge with micromamba"},
+			said: []string{"KUBERNETES_BIN is not set", "not from the cache: it has no 1.37.2, 1.30.3",
+				"installing 1.30.3 from conda-forge with micromamba"},
 		},
 		"a build, if the package manager fails": {
 			manager: "echo there is >&2; echo no network >&2; exit 1", want: compiledSource,
@@ -81,7 +81,7 @@ func TestTheControlPlaneComesFromWhereItIsReadySoonest(t *testing.T) {
 	}
 }
 
-func TestAVersionThatCannotBeHadIsAnError(t *testing.T) {
+func TestAnUnavailableVersionIsAnError(t *testing.T) {
 	for name, tc := range map[string]struct {
 		wanted, manager, want string
 	}{
@@ -111,7 +111,7 @@ for command in kube-apiserver kube-controller-manager kube-scheduler kubectl; do
   chmod +x "$2/bin/$command"
 done`
 
-// newTestBuilder has an empty cache, and micromamba is a script, or missing.
+// newTestBuilder returns a builder with an empty cache. Its micromamba is a script, or missing.
 func newTestBuilder(t *testing.T, manager string) (*builder, *strings.Builder) {
 	t.Helper()
 	shared := packages[platform]
@@ -142,7 +142,7 @@ func main() { _, _ = os.Stdout.WriteString("Kubernetes " + gitVersion) }
 	return b, out
 }
 
-// usePrograms leaves on the PATH only what a build needs, and the package manager.
+// usePrograms limits PATH to the build tools and the package manager.
 func usePrograms(t *testing.T, manager string) {
 	t.Helper()
 	programs := t.TempDir()

@@ -75,7 +75,7 @@ func TestFailedStartTellsWhyAndLeavesNothing(t *testing.T) {
 	}
 }
 
-// command runs the testbed command, and returns what it prints.
+// command runs the testbed command and returns its output.
 func command(t *testing.T, arguments ...string) (string, error) {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), shared.command, arguments...).CombinedOutput()
@@ -84,7 +84,7 @@ func command(t *testing.T, arguments ...string) (string, error) {
 
 func TestCommandLeavesNothingWhenItsOwnerIsKilled(t *testing.T) {
 	dir := t.TempDir()
-	// Who is killed leaves the folder of its socket, whose path has to be short.
+	// A killed owner leaves its socket's folder behind. The socket's path must be short.
 	sockets, err := os.MkdirTemp("", "killed-") //nolint:usetesting // t.TempDir has the name of the test in its path
 	if err != nil {
 		t.Fatal(err)

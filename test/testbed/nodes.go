@@ -27,7 +27,7 @@ var stageFiles embed.FS
 // from the ranges of Services and of Pods that run as processes.
 func podRange(node int) string { return fmt.Sprintf("10.%d.0.0/16", 100+node) }
 
-// maxNodes is the number of ranges below those of the testbed itself.
+// maxNodes keeps the Nodes' ranges below the testbed's own ranges.
 const maxNodes = 140
 
 // startNodes starts KWOK and creates the Nodes.
@@ -145,7 +145,7 @@ func newNode(index int) *corev1.Node {
 	}
 }
 
-// awaitCluster waits for what a user of a cluster expects to be there.
+// awaitCluster waits until the cluster can run Pods.
 func (t *Testbed) awaitCluster(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, bootTimeout)
 	defer cancel()

@@ -17,15 +17,14 @@ type Options struct {
 	// Dir is the testbed's own folder, for state, logs and kubeconfig. State of
 	// a former testbed in it is removed.
 	Dir string
-	// Binaries are what Build returned.
+	// Binaries come from Build.
 	Binaries Binaries
 	// Nodes is the number of Nodes; the default is 3.
 	Nodes int
 	// CertManager also starts cert-manager's controllers.
 	CertManager bool
-	// Images maps image repositories to local executables. Pods whose first
-	// container has such an image run as processes. A key with a tag goes before
-	// one without, so that two versions can be told apart.
+	// Images maps image repositories to local executables. Pods whose first container has such an image run as processes. A
+	// key with a tag takes precedence, so two versions can run side by side.
 	Images map[string]string
 	// PodHook, if not nil, is called before each start of a container that runs
 	// as a process.
@@ -37,8 +36,8 @@ type Options struct {
 	Out io.Writer
 }
 
-// PodLaunch is what a PodHook may change: Server is the URL of the API server in
-// the container's kubeconfig, Env is added to its environment.
+// PodLaunch holds the settings that a PodHook may change. Server is the API server's URL in the container's kubeconfig.
+// Env adds variables.
 type PodLaunch = kubelet.Launch
 
 const defaultNodes = 3

@@ -20,7 +20,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// world is what the fake manager tells about itself.
+// world is the fake manager's report about itself.
 type world struct {
 	Args []string
 	Env  []string

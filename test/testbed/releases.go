@@ -30,9 +30,8 @@ func (r release) compiled() bool { return !r.packaged() }
 
 func (r release) controlPlane() controlPlane { return controlPlane{r.entry.folder(), r.version} }
 
-// packages are the newest packages of conda-forge for each minor version, newest
-// first. `micromamba search -c conda-forge kubernetes-server --json` shows what
-// there is.
+// packages are the newest packages of conda-forge for each minor version, newest first. `micromamba search -c conda-forge
+// kubernetes-server --json` lists the candidates.
 var packages = map[string][]release{
 	"linux/amd64": {
 		{
@@ -63,7 +62,7 @@ var packages = map[string][]release{
 	},
 }
 
-// releases are those that can be had on this platform, newest first.
+// releases lists the releases for this platform, newest first.
 func (b *builder) releases() ([]release, error) {
 	version, err := compiledVersion(b.source(kubernetesPart))
 	if err != nil {

@@ -5,9 +5,8 @@ package testbed
 const (
 	specialPrefix = "testbed.kick.dev/"
 
-	// LabelNeverReady set to "true": the Pod runs but is not Ready. A Pod that
-	// was Ready stops being it; without the label it becomes Ready again. It does
-	// the same to a Node, whose Pods have to be told apart by labels of their own.
+	// LabelNeverReady set to "true": the Pod runs but is not Ready until the label is removed. The label also works on a Node,
+	// but does not affect the Node's Pods.
 	LabelNeverReady = specialPrefix + "never-ready"
 	// LabelStartDelay holds a duration, such as "5s", that the Pod's containers
 	// need to start.

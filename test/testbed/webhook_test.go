@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// webhookManifest is what a chart with cert-manager installs for its webhook.
+// webhookManifest installs a webhook with a certificate from cert-manager.
 const webhookManifest = `
 apiVersion: cert-manager.io/v1
 kind: Issuer

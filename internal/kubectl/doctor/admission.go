@@ -13,12 +13,12 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// webhookNames are those of the webhooks, with what is not checked without them.
+// webhookNames maps each webhook to the consequence of its absence.
 var webhookNames = map[string]string{
-	"kickpolicy.kick.dev":  "policies that make no sense are stored",
-	"kickrequest.kick.dev": "nobody checks who asks for a restart, and whether past closed windows",
+	"kickpolicy.kick.dev":  "the API server stores invalid policies",
+	"kickrequest.kick.dev": "the author and the override of a request are not checked",
 	"guard.kick.dev":       "restarts by others are not refused",
-	"rollback.kick.dev":    "earlier dates of a restart can be written by others",
+	"rollback.kick.dev":    "other users can write an earlier restart date",
 }
 
 const webhookRemedy = "helm upgrade --install kick charts/kick, with the values of the installation, brings the registration back"
@@ -66,16 +66,16 @@ func (p *Patient) webhooks(ctx context.Context) {
 	p.answers(ctx)
 }
 
-// answers has the API server ask the webhook about a policy that has to be refused, in a dry run.
+// answers creates an invalid policy in a dry run, which the webhook must refuse.
 func (p *Patient) answers(ctx context.Context) {
 	probe := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, GenerateName: "kick-doctor-"}}
 	probe.Spec.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "no cron", Duration: "1h"}}
 	err := p.Client.Create(ctx, probe, client.DryRunAll)
 	switch {
 	case err == nil:
-		p.found(Problem, webhookRemedy, "the API server took a policy without sense, in a dry run: it asks no webhook")
+		p.found(Problem, webhookRemedy, "the API server took an invalid policy, in a dry run: it asks no webhook")
 	case strings.Contains(err.Error(), `"kickpolicy.kick.dev" denied the request`):
-		p.ok("the API server asks them and gets answers (it refused a policy without sense, in a dry run)")
+		p.ok("the API server asks them and gets answers (it refused an invalid policy, in a dry run)")
 	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
 		p.found(Problem, crdRemedy, "there are no policies to ask about: %v", err)
 	case apierrors.IsForbidden(err):

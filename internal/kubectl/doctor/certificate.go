@@ -43,10 +43,10 @@ func (p *Patient) certificate(ctx context.Context) {
 	}
 }
 
-// certManager is the namespace that cert-manager is installed in, unless somebody chose another.
+// certManager is cert-manager's default namespace.
 const certManager = "cert-manager"
 
-// holds reports whether a webhook refuses in a namespace what it cannot be asked about.
+// holds reports whether a webhook blocks writes in a namespace while it is unreachable.
 func holds(webhook *admissionregistrationv1.ValidatingWebhook, namespace string) bool {
 	if webhook == nil || webhook.FailurePolicy == nil || *webhook.FailurePolicy != admissionregistrationv1.Fail {
 		return false
@@ -116,7 +116,7 @@ func (p *Patient) issued(ctx context.Context) bool {
 	err := p.Client.List(ctx, &list, client.InNamespace(p.Namespace))
 	switch {
 	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
-		p.ok("cert-manager is not installed, so the certificate is one of your own, whose end only its Secret tells")
+		p.ok("cert-manager is not installed, so the certificate is one of your own; check its expiry in its Secret")
 		return false
 	case err != nil:
 		p.failed(err, "the Certificates of cert-manager")

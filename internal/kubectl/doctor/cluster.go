@@ -76,13 +76,13 @@ func (p *Patient) crds(ctx context.Context) {
 	}
 }
 
-// crd compares an installed CRD with the one of this version.
+// crd compares an installed CRD with the plugin's copy.
 func (p *Patient) crd(ctx context.Context, wanted *apiextensionsv1.CustomResourceDefinition) {
 	installed := &unstructured.Unstructured{}
 	installed.SetGroupVersionKind(apiextensionsv1.SchemeGroupVersion.WithKind("CustomResourceDefinition"))
 	err := p.Client.Get(ctx, types.NamespacedName{Name: wanted.Name}, installed)
 	if apierrors.IsForbidden(err) {
-		p.ok("%s are served; whether they are those of this version you may not see", wanted.Spec.Names.Plural)
+		p.ok("%s are served; you may not read their schema", wanted.Spec.Names.Plural)
 		return
 	}
 	if err != nil {
@@ -105,7 +105,7 @@ func (p *Patient) crd(ctx context.Context, wanted *apiextensionsv1.CustomResourc
 		"%s have another schema than this plugin (%s) knows", wanted.Spec.Names.Plural, p.Version)
 }
 
-// chartLabel has the name of the chart and its version. The name in the other labels is that of the value nameOverride.
+// chartLabel holds the chart's name and version. Unlike the other labels, it ignores nameOverride.
 const chartLabel = "helm.sh/chart"
 
 // ofChart is a value of that label.
@@ -126,7 +126,7 @@ func Manager(ctx context.Context, reader client.Reader, namespace string) (*apps
 	return &list.Items[at], nil
 }
 
-// nameLabel has the name of the chart, or what nameOverride says instead.
+// nameLabel holds the chart's name, or nameOverride.
 const nameLabel = "app.kubernetes.io/name"
 
 // pods selects the Pods of KICK.
@@ -186,7 +186,7 @@ func (p *Patient) elsewhere(ctx context.Context) string {
 	return ", but one in namespace " + manager.Namespace
 }
 
-// leaseDuration is that of the manager, by the default of controller-runtime.
+// leaseDuration is controller-runtime's default, which the manager uses.
 const leaseDuration = 15 * time.Second
 
 func (p *Patient) leader(ctx context.Context) {
@@ -199,15 +199,15 @@ func (p *Patient) leader(ctx context.Context) {
 	remedy := fmt.Sprintf("look at the logs of KICK: kubectl -n %s logs -l %s", p.Namespace, p.pods())
 	switch {
 	case apierrors.IsNotFound(err):
-		p.found(Problem, remedy, "nobody has ever led: there is no Lease %s/kick", p.Namespace)
+		p.found(Problem, remedy, "no replica has ever led: there is no Lease %s/kick", p.Namespace)
 	case err != nil:
 		p.failed(err, "the Lease kick")
 	case lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "" || lease.Spec.RenewTime == nil:
-		p.found(Problem, remedy, "nobody leads, so nothing is restarted")
+		p.found(Problem, remedy, "no replica leads, so nothing is restarted")
 	default:
 		holder, _, _ := strings.Cut(*lease.Spec.HolderIdentity, "_")
 		if age := p.Now().Sub(lease.Spec.RenewTime.Time); age > leaseDuration {
-			p.found(Problem, remedy, "nobody leads, so nothing is restarted: %s did until %s ago", holder, age.Round(time.Second))
+			p.found(Problem, remedy, "no replica leads, so nothing is restarted: %s did until %s ago", holder, age.Round(time.Second))
 			return
 		}
 		p.ok("%s leads", holder)
@@ -227,7 +227,7 @@ func (p *Patient) ledger(ctx context.Context) {
 	case err != nil:
 		p.failed(err, "the key of the fingerprints")
 	case metadata == nil && p.manager != nil:
-		p.found(Warning, "nothing, as long as KICK runs: it stores the key again; if that does not come about, see the logs",
+		p.found(Warning, "nothing, as long as KICK runs: it stores the key again; if it does not, see the logs",
 			"the Secret %s/%s is not there", p.Namespace, ledger.KeySecret)
 	case metadata != nil:
 		p.ok("the key of the fingerprints is in the Secret %s/%s", p.Namespace, ledger.KeySecret)

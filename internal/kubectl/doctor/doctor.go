@@ -1,5 +1,5 @@
-// Package doctor finds out what is wrong with an installation of KICK. It only reads; where it asks the API server what
-// would happen, it asks for a dry run. Each problem comes with a remedy, and what the user may not see is said, not guessed.
+// Package doctor diagnoses an installation of KICK. It only reads and makes dry runs. Each problem comes with a remedy. If
+// the user lacks the right for a check, the doctor says so and does not guess.
 package doctor
 
 import (
@@ -33,7 +33,7 @@ type Finding struct {
 	Check  string `json:"check"`
 	Status Status `json:"status"`
 	Detail string `json:"detail"`
-	// Remedy is what to do, where there is something to do.
+	// Remedy is the action to take, if any.
 	Remedy string `json:"remedy,omitempty"`
 }
 
@@ -86,8 +86,7 @@ func (p *Patient) found(status Status, remedy, format string, args ...any) {
 
 func (p *Patient) ok(format string, args ...any) { p.found(OK, "", format, args...) }
 
-// failed notes that a check could not be made. It tells a missing right and a missing CRD, which has a check of its own, from other
-// errors.
+// failed records a check that could not run. A missing right or a missing CRD counts as not seen; the CRDs have their own check.
 func (p *Patient) failed(err error, what string) {
 	if meta.IsNoMatchError(err) {
 		p.found(Unseen, crdRemedy, "%s: the API server does not serve that kind", what)

@@ -45,7 +45,7 @@ var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
 const home = "kick-system"
 
-// hospital holds a cluster as the doctor finds it. Each case breaks something of one that is healthy.
+// hospital is a fake cluster. Each case breaks one part of a healthy cluster.
 type hospital struct {
 	objects   []client.Object
 	version   string
@@ -147,7 +147,8 @@ func (h *hospital) patient(t *testing.T) *doctor.Patient {
 	c := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).WithObjects(h.objects...).Build(), interceptor.Funcs{
 		Create: h.create, Get: h.get, List: h.list,
 	})
-	discovery := &fakediscovery.FakeDiscovery{Fake: &clienttesting.Fake{Resources: h.resources}, FakedServerVersion: &version.Info{GitVersion: h.version}}
+	discovery := &fakediscovery.FakeDiscovery{Fake: &clienttesting.Fake{Resources: h.resources},
+		FakedServerVersion: &version.Info{GitVersion: h.version}}
 	return &doctor.Patient{Client: c, Discovery: discovery, Namespace: home, Version: "v1.2.3", Now: func() time.Time { return noon }}
 }
 
@@ -228,7 +229,7 @@ func kindOf(object runtime.Object) string {
 var cases = map[string]struct {
 	breaks func(*testing.T, *hospital)
 	sick   bool
-	// says is what the text has to name, the remedy among it.
+	// says lists phrases that the text must contain, including the remedy.
 	says []string
 }{
 	"healthy":       {func(*testing.T, *hospital) {}, false, []string{"0 problems", "kick-7d4b leads"}},
@@ -250,10 +251,10 @@ var cases = map[string]struct {
 		lose[*coordinationv1.Lease](h)
 	}, true, []string{"describe pods -l app.kubernetes.io/name=restarter", "logs -l app.kubernetes.io/name=restarter"}},
 	"one replica": {func(_ *testing.T, h *hospital) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 1 }, false, []string{"1 of 2 replicas"}},
-	"no leader":   {func(_ *testing.T, h *hospital) { lose[*coordinationv1.Lease](h) }, true, []string{"nobody has ever led", "logs"}},
+	"no leader":   {func(_ *testing.T, h *hospital) { lose[*coordinationv1.Lease](h) }, true, []string{"no replica has ever led", "logs"}},
 	"a leader gone": {func(_ *testing.T, h *hospital) {
 		get[*coordinationv1.Lease](h).Spec.RenewTime = &metav1.MicroTime{Time: noon.Add(-time.Minute)}
-	}, true, []string{"nobody leads", "1m0s ago"}},
+	}, true, []string{"no replica leads", "1m0s ago"}},
 	"a right lost": {func(_ *testing.T, h *hospital) { h.denied["patch deployments"] = true }, true, []string{"may not patch deployments.apps", "brings the roles back"}},
 	"no registration": {func(_ *testing.T, h *hospital) {
 		lose[*admissionregistrationv1.ValidatingWebhookConfiguration](h)
@@ -269,7 +270,8 @@ var cases = map[string]struct {
 	}, true, []string{"holds no CA", "cainjector"}},
 	"an expired CA": {func(t *testing.T, h *hospital) {
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
-			get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i].ClientConfig.CABundle = authority(t, noon.AddDate(0, 0, -1))
+			get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i].ClientConfig.CABundle = authority(t,
+				noon.AddDate(0, 0, -1))
 		}
 	}, true, []string{"expired on 2026-08-05", "renew it"}},
 	"a certificate near its end": {func(_ *testing.T, h *hospital) {
@@ -299,7 +301,8 @@ var cases = map[string]struct {
 	},
 		true, []string{"neither Argo CD nor Flux"}},
 	"a policy to mend": {func(_ *testing.T, h *hospital) {
-		get[*v1alpha1.KickPolicy](h).Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, Reason: "ScheduleInvalid", Message: "bad cron"}}
+		get[*v1alpha1.KickPolicy](h).Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled,
+			Status: metav1.ConditionTrue, Reason: "ScheduleInvalid", Message: "bad cron"}}
 	}, true, []string{"shop/web, ScheduleInvalid: bad cron", "kubectl kick preview"}},
 	"a policy elsewhere": {func(_ *testing.T, h *hospital) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=bank"}
@@ -308,7 +311,8 @@ var cases = map[string]struct {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=shop"}
 		astray := named(&v1alpha1.KickPolicy{}, home, "web")
 		astray.Status.Conditions = []metav1.Condition{{
-			Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonReservedNamespace, Message: "move the policy",
+			Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonReservedNamespace,
+			Message: "move the policy",
 		}}
 		h.objects = append(h.objects, astray)
 	}, true, []string{"kick-system/web, ReservedNamespace: move the policy"}},
@@ -316,7 +320,8 @@ var cases = map[string]struct {
 	"a request to help": {func(_ *testing.T, h *hospital) {
 		request := named(&v1alpha1.KickRequest{}, "shop", "deployment-web")
 		request.Spec.TargetRef = v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}
-		request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, Reason: "MissingSource", Message: "no Secret tls"}}
+		request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue,
+			Reason: "MissingSource", Message: "no Secret tls"}}
 		h.objects = append(h.objects, request)
 	}, false, []string{"deployment/web in namespace shop, MissingSource", "kubectl kick explain deployment/web -n shop"}},
 	"little to see": {func(_ *testing.T, h *hospital) {

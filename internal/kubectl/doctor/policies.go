@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// watches reports whether KICK looks at the policies of a namespace. Those of its own it tells that they manage nothing.
+// watches reports whether KICK reads the policies of a namespace. It reads its own namespace too, to mark policies there as stalled.
 func (p *Patient) watches(namespace string) bool {
 	watched := p.arguments["watch-namespaces"]
 	return watched == "" || namespace == p.Namespace || slices.Contains(strings.Split(watched, ","), namespace)

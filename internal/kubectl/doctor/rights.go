@@ -16,7 +16,7 @@ import (
 // right is something that KICK has to be allowed.
 type right struct {
 	group, resource, subresource, name, verb string
-	// own is true for what concerns KICK's own namespace alone.
+	// own is true if KICK needs the right only in its own namespace.
 	own bool
 }
 
@@ -31,7 +31,7 @@ func (r right) String() string {
 	return r.verb + " " + resource
 }
 
-// needed are the rights of the generated roles. What only some installations need is left out.
+// needed returns the rights of the generated roles that every installation needs.
 func needed() ([]right, error) {
 	var rights []right
 	decoder := utilyaml.NewYAMLOrJSONDecoder(strings.NewReader(string(config.Roles)), 4096)
@@ -70,7 +70,7 @@ func rightsOf(rule rbacv1.PolicyRule, own bool) []right {
 	return rights
 }
 
-// rights asks the API server whether KICK's own account may do what it has to.
+// rights asks the API server whether KICK's service account has the needed rights.
 func (p *Patient) rights(ctx context.Context) {
 	if p.manager == nil {
 		p.found(Unseen, "", "without its Deployment the account of KICK is not known")

@@ -16,14 +16,13 @@ const (
 	highest = 32000
 )
 
-// Ports remembers what it handed out, so that no two callers get the same port
-// between choice and use. The zero value is ready for use.
+// Ports remembers the ports that it handed out, so that no two callers get the same port. The zero value is ready for use.
 type Ports struct {
 	mu    sync.Mutex
 	taken map[int]bool
 }
 
-// Free returns a port that nobody listens on.
+// Free returns an unused port.
 func (p *Ports) Free() (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

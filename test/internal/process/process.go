@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Spec says what to run.
+// Spec describes a process to start.
 type Spec struct {
 	Path string
 	Args []string

@@ -106,7 +106,7 @@ func (s *Spawner) track(p *Process) {
 	}()
 }
 
-// Close kills what still runs, and waits until it is gone.
+// Close kills the remaining processes and waits until they are gone.
 func (s *Spawner) Close() {
 	for _, p := range s.processes() {
 		p.Kill()

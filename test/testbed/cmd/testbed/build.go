@@ -21,7 +21,7 @@ func build(ctx context.Context, arguments []string) error {
 	return err
 }
 
-// versions lists what the flag --kubernetes of the other commands may be.
+// versions lists the values of the flag --kubernetes.
 func versions(ctx context.Context, arguments []string) error {
 	var cache string
 	flags := flag.NewFlagSet("versions", flag.ContinueOnError)

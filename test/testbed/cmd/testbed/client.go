@@ -18,7 +18,7 @@ func helm(ctx context.Context, arguments []string) error {
 	return runClient(ctx, "helm", arguments, func(b testbed.Binaries) string { return b.Helm })
 }
 
-// runClient runs a client with what follows the flags.
+// runClient runs a client with the arguments after the flags.
 func runClient(ctx context.Context, name string, arguments []string, path func(testbed.Binaries) string) error {
 	var dir string
 	flags := flag.NewFlagSet(name, flag.ContinueOnError)

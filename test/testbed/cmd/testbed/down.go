@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// downGrace is what a supervisor gets to stop its testbed.
+	// downGrace is the time that a supervisor gets to stop its testbed.
 	downGrace = time.Minute
-	// killGrace is what the kernel gets to end processes that were killed.
+	// killGrace is the time that killed processes get to disappear.
 	killGrace = 15 * time.Second
 )
 

@@ -55,7 +55,7 @@ func exitCode(err error) int {
 	case err == nil, errors.Is(err, flag.ErrHelp):
 		return 0
 	case errors.As(err, &client):
-		// kubectl and helm have said what went wrong.
+		// kubectl and helm print their own errors.
 		return client.ExitCode()
 	default:
 		fmt.Fprintln(os.Stderr, "testbed:", err)

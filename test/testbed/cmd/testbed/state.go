@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed/internal/client"
 )
 
-// state is what a supervisor tells other commands about its testbed.
+// state describes a running testbed. The supervisor writes it for the other commands.
 type state struct {
 	Server     string
 	Binaries   testbed.Binaries

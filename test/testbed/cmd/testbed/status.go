@@ -14,8 +14,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed/internal/client"
 )
 
-// status shows what runs in a folder; it fails when that is not a healthy
-// testbed.
+// status shows the testbed in a folder, and fails unless it is healthy.
 func status(ctx context.Context, arguments []string) error {
 	dir, err := parseDir("status", arguments)
 	if err != nil {

@@ -18,8 +18,7 @@ const (
 	readyLine = "\x04ready"
 )
 
-// supervise owns a testbed until it is told to end. Before the testbed is
-// ready, the end of the up command that started it is such a sign, too.
+// supervise owns a testbed until a signal arrives. It also stops if the up command ends before the testbed is ready.
 func supervise(ctx context.Context, arguments []string) error {
 	s, err := parseSettings("supervise", arguments)
 	if err != nil {

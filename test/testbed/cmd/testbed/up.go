@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// up builds what is needed and starts a supervisor that outlives it.
+// up builds the components and starts a supervisor that outlives the command.
 func up(ctx context.Context, arguments []string) error {
 	s, err := parseSettings("up", arguments)
 	if err != nil {
@@ -30,12 +30,12 @@ func up(ctx context.Context, arguments []string) error {
 	if err != nil {
 		return err
 	}
-	// What is ready soonest may be another version a moment later.
+	// The supervisor must not choose again: another version may be ready by then.
 	s.kubernetes = binaries.Kubernetes
 	return startSupervisor(ctx, s)
 }
 
-// useRunning is content with the testbed that runs, if it is what was asked for.
+// useRunning accepts the running testbed if it matches the flags.
 func useRunning(ctx context.Context, s *settings) error {
 	if err := healthy(ctx, s.dir); err != nil {
 		return fmt.Errorf("a testbed that is not healthy runs in %s, stop it with down: %w", s.dir, err)

@@ -12,7 +12,7 @@ import (
 // Kubeconfig is the path of the administrator's kubeconfig of a testbed.
 func Kubeconfig(dir string) string { return filepath.Join(dir, "kubeconfig") }
 
-// Environment is what clients of the testbed in dir need in their environment.
+// Environment returns the variables for clients of the testbed in dir.
 func Environment(dir string) []string {
 	helm := filepath.Join(dir, "helm")
 	return []string{

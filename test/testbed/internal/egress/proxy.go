@@ -123,8 +123,7 @@ func refuse(client net.Conn, status int, reason error) {
 		status, http.StatusText(status), len(message), message)
 }
 
-// splice copies both ways until one side ends. What the client sent ahead is
-// still in its reader.
+// splice copies both ways until one side ends. The client's reader may hold buffered bytes.
 func splice(client net.Conn, reader io.Reader, server net.Conn) {
 	ended := make(chan struct{}, 2)
 	go func() {

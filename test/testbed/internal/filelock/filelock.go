@@ -14,7 +14,7 @@ import (
 // interval is the time between two attempts of Wait.
 const interval = 100 * time.Millisecond
 
-// ErrHeld is returned by Try when somebody else holds the lock.
+// ErrHeld is Try's error for a lock that is already held.
 var ErrHeld = errors.New("lock is held")
 
 // Try takes the lock on path and returns the open file that holds it: closing
@@ -35,7 +35,7 @@ func Try(path string) (*os.File, error) {
 	return nil, fmt.Errorf("lock %s: %w", path, err)
 }
 
-// Wait takes the lock on path as soon as nobody else holds it.
+// Wait takes the lock on path as soon as it is free.
 func Wait(ctx context.Context, path string) (*os.File, error) {
 	for {
 		file, err := Try(path)

@@ -46,7 +46,7 @@ func replaceAtomically(folder string, content payload) error {
 	return os.RemoveAll(filepath.Join(folder, former))
 }
 
-// linkVisible makes the visible names those of the content.
+// linkVisible keeps one visible link for each name in the content.
 func linkVisible(folder string, content payload) error {
 	names := map[string]bool{}
 	for path := range content {

@@ -21,8 +21,7 @@ const (
 	healthyAfter = 30 * time.Second
 )
 
-// container runs one container of a Pod, and restarts it as its Pod says. A
-// container without an executable is only said to run.
+// container runs one container of a Pod, and follows the Pod's restart policy. Without an executable it only reports that it runs.
 type container struct {
 	worker     *worker
 	spec       corev1.Container
@@ -196,7 +195,7 @@ func (c *container) wait(reason, message string) {
 	})
 }
 
-// change applies a change of state and has it written to the Pod's status.
+// change updates the state and triggers a write of the Pod's status.
 func (c *container) change(apply func()) {
 	c.mu.Lock()
 	apply()

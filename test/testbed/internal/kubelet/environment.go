@@ -141,7 +141,7 @@ func formatMap(m map[string]string) string {
 	return strings.Join(lines, "\n")
 }
 
-// unlimited is what a container without a limit is told: all of a Node.
+// unlimited is the Node's capacity, which a container without a limit sees.
 var unlimited = corev1.ResourceList{
 	corev1.ResourceCPU:              resource.MustParse("1k"),
 	corev1.ResourceMemory:           resource.MustParse("1Ti"),

@@ -2,8 +2,7 @@ package kubelet
 
 import "strings"
 
-// executable finds what plays an image: the entry of its repository and tag, or
-// else of its repository.
+// executable looks an image up by repository and tag, or else by repository.
 func (k *Kubelet) executable(image string) (path string, ok bool) {
 	image, _, _ = strings.Cut(image, "@")
 	if path, ok = k.Images[image]; ok {

@@ -21,7 +21,7 @@ import (
 	"github.com/kick-dev/kick/test/internal/process"
 )
 
-// Launch is what a hook may change about a container before it starts.
+// Launch holds the settings that a hook may change before a container starts.
 type Launch struct {
 	// Server is the URL of the API server in the container's kubeconfig. A proxy
 	// may serve plain http there.
@@ -30,7 +30,7 @@ type Launch struct {
 	Env map[string]string
 }
 
-// Options are what a Kubelet needs from outside.
+// Options configure a Kubelet.
 type Options struct {
 	Client kubernetes.Interface
 	// Images maps image repositories, with or without a tag, to local

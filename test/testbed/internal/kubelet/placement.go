@@ -38,8 +38,7 @@ func (c *container) processSpec() (process.Spec, error) {
 	}, nil
 }
 
-// arguments are those of the command, whose first word the executable stands
-// for, and the args.
+// arguments returns the container's command, without its first word, and args.
 func (c *container) arguments(variables map[string]string) []string {
 	words := c.spec.Args
 	if len(c.spec.Command) > 1 {
@@ -58,7 +57,7 @@ func (c *container) arguments(variables map[string]string) []string {
 	return arguments
 }
 
-// completeEnvironment adds what a container runtime, and a hook, give.
+// completeEnvironment adds the variables of a container runtime and of the hook.
 func (c *container) completeEnvironment(variables map[string]string) ([]string, error) {
 	launch := Launch{Server: c.worker.kubelet.Server, Env: map[string]string{}}
 	if hook := c.worker.kubelet.Hook; hook != nil {
@@ -133,8 +132,7 @@ func (c *container) pathOf(path string) (string, bool) {
 	return filepath.Join(c.worker.volumes.folder(best.Name), best.SubPath, rest), true
 }
 
-// assignPorts gives each declared port a loopback port. A restarted container
-// keeps its ports, unless somebody else took one meanwhile.
+// assignPorts gives each declared port a loopback port. A restarted container keeps its ports if they are still free.
 func (c *container) assignPorts() error {
 	for _, declared := range c.spec.Ports {
 		number := declared.ContainerPort

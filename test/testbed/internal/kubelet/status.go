@@ -14,8 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 )
 
-// statusWriter writes the status of one Pod to the API server, until what is
-// stored is what the worker sees.
+// statusWriter keeps a Pod's stored status equal to the worker's state.
 type statusWriter struct {
 	worker  *worker
 	changed chan struct{}
@@ -33,7 +32,7 @@ func newStatusWriter(w *worker) *statusWriter {
 	return s
 }
 
-// wake has the status written soon.
+// wake triggers a write of the status.
 func (s *statusWriter) wake() {
 	select {
 	case s.changed <- struct{}{}:
@@ -66,7 +65,7 @@ func (s *statusWriter) run(ctx context.Context) {
 	}
 }
 
-// write stores the current status, as a difference to what was stored before.
+// write patches the stored status to the current status.
 func (s *statusWriter) write(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -39,8 +39,7 @@ func newVolumes(k *Kubelet, dir, podIP string) *volumes {
 // folder is where the files of a volume are.
 func (v *volumes) folder(name string) string { return filepath.Join(v.dir, name) }
 
-// sync writes what changed. All volumes are tried; the error tells what is
-// missing.
+// sync updates all volumes. The error names the missing sources.
 func (v *volumes) sync(ctx context.Context, pod *corev1.Pod) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -72,7 +71,7 @@ func (v *volumes) syncOne(ctx context.Context, pod *corev1.Pod, volume corev1.Vo
 	return nil
 }
 
-// content is what a volume holds; nil for a volume that is only a folder.
+// content returns a volume's files, or nil for a plain folder.
 func (v *volumes) content(ctx context.Context, pod *corev1.Pod, volume corev1.Volume) (payload, error) {
 	switch {
 	case volume.Secret != nil:

@@ -14,15 +14,14 @@ import (
 )
 
 const (
-	// retryInterval is the time between two attempts of what waits for
-	// something else: a missing Secret, or an API server that is away.
+	// retryInterval is the pause between attempts while a Secret is missing or the API server is down.
 	retryInterval = 500 * time.Millisecond
 	// requestTimeout bounds a request to an API server that does not answer.
 	requestTimeout = 10 * time.Second
 	// refreshInterval is how often mounted Secrets and ConfigMaps follow their
 	// objects.
 	refreshInterval = 500 * time.Millisecond
-	// closeGrace is what processes get to end when the testbed stops.
+	// closeGrace is the time that processes get to end when the testbed stops.
 	closeGrace = 3 * time.Second
 )
 
@@ -101,7 +100,7 @@ func (w *worker) isEnding() bool {
 	}
 }
 
-// grace is what containers get to end between SIGTERM and SIGKILL.
+// grace is the time between SIGTERM and SIGKILL.
 func (w *worker) grace() time.Duration { return time.Duration(w.endGrace.Load()) }
 
 func (w *worker) run(ctx context.Context) {
