@@ -26,7 +26,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -153,7 +152,7 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 		Client: cluster.Client, Ledger: store, Clock: options.Clock, MaxConcurrent: options.MaxConcurrentRestarts, Workers: options.Workers,
 		Gatherer: &facts.Gatherer{Scopes: scopes, Owners: cluster.Owners, Now: now, Local: cluster.Clock, Since: now()},
 		Settings: request.Settings{
-			TTL: options.RequestTTL, RolloutDeadline: rollout.DefaultDeadline, OverrideUnchecked: options.OverrideUnchecked,
+			TTL: options.RequestTTL, OverrideUnchecked: options.OverrideUnchecked,
 		},
 		Events: recorder, Metrics: counters, Traces: options.Traces, Decided: cluster.Decided,
 	})

@@ -222,7 +222,7 @@ func (p *pass) stamp(ctx context.Context, step request.Step) (ctrl.Result, error
 			p.Metrics.Stamped(p.Clock.Now().Sub(latest.Time))
 		}
 		ctrl.LoggerFrom(ctx).Info("restarted the workload", "stamp", step.Stamp)
-		return followRollout(p.Settings.RolloutDeadline), nil
+		return followRollout(p.gathering.Facts.Scope.RolloutDeadline()), nil
 	case refused(err):
 		p.attempts.denied = request.Denial{Stamp: step.Stamp, Message: err.Error(), Until: p.Clock.Now().Add(denialPause)}
 		p.Metrics.Restarted(target.Key.Kind, report.OutcomeDenied)

@@ -15,7 +15,7 @@ spec:
     installation. It shows no values of Secrets and ConfigMaps, and reads none.
   caveats: |
     The cluster needs KICK: https://github.com/kick-dev/kick
-    `kubectl kick doctor` tells whether it is there and well.
+    `kubectl kick doctor` checks the installation.
   platforms:
   - selector: {matchLabels: {os: linux, arch: amd64}}
     uri: https://github.com/kick-dev/kick/releases/download/${VERSION}/kubectl-kick_${VERSION}_linux_amd64.tar.gz

@@ -15,13 +15,12 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/owner"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
 // settings returns the defaults of the controllers. The TTL affects no decision before a request ends.
 func settings() request.Settings {
-	return request.Settings{TTL: request.DefaultTTL, RolloutDeadline: rollout.DefaultDeadline}
+	return request.Settings{TTL: request.DefaultTTL}
 }
 
 // inspector gathers facts as the controllers do, but from the API server and with the user's permissions. It notes each read

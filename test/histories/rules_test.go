@@ -9,7 +9,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // The windows of the model are simple enough to check by arithmetic.
@@ -36,7 +35,7 @@ func open(s v1alpha1.Schedule, at time.Time) bool {
 	return (!allowing || allowed) && !denied
 }
 
-// rules are the policies that decide about a workload, read without the core's help.
+// rules are the policies that govern a workload, read without the core's help.
 type rules []*v1alpha1.KickPolicy
 
 func matches(selector *metav1.LabelSelector, labels map[string]string) bool {
@@ -110,7 +109,7 @@ func (r rules) deadline() time.Duration {
 	if d := r.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.RolloutDeadline }); d > 0 {
 		return d
 	}
-	return rollout.DefaultDeadline
+	return 15 * time.Minute
 }
 
 // part is what counts of a content.

@@ -78,9 +78,12 @@ func (s Scope) MinInterval() time.Duration {
 	return s.longest(func(p Policy) time.Duration { return p.MinInterval })
 }
 
-// RolloutDeadline is the longest rollout deadline of the policies in scope, zero if none sets one.
+// defaultRolloutDeadline applies if no policy sets a deadline.
+const defaultRolloutDeadline = 15 * time.Minute
+
+// RolloutDeadline is the longest rollout deadline of the policies in scope.
 func (s Scope) RolloutDeadline() time.Duration {
-	return s.longest(func(p Policy) time.Duration { return p.RolloutDeadline })
+	return cmp.Or(s.longest(func(p Policy) time.Duration { return p.RolloutDeadline }), defaultRolloutDeadline)
 }
 
 func (s Scope) longest(of func(Policy) time.Duration) time.Duration {

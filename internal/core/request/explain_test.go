@@ -20,7 +20,7 @@ func TestExplainAsksTheGateAboutTheTemplateOfAStuckRollout(t *testing.T) {
 	w.pass(10)
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.facts.Missing = []string{"Secret mail"}
-	w.pass(settings.RolloutDeadline.Seconds() + 1)
+	w.pass(w.facts.Scope.RolloutDeadline().Seconds() + 1)
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "WaitingForGate/MissingSource")
 

@@ -77,7 +77,7 @@ const replacing = "the Pods are being replaced"
 
 // rollOut waits as long as the rollout makes progress. It shows the progress of a slow rollout.
 func (m *machine) rollOut() Step {
-	slow := m.status.CurrentRollout.StartedAt.Add(min(quickRollout, m.rolloutDeadline()/2))
+	slow := m.status.CurrentRollout.StartedAt.Add(min(quickRollout, m.facts.Scope.RolloutDeadline()/2))
 	if m.now.Before(slow) {
 		step := m.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, replacing)
 		step.RecheckAt = slow
@@ -135,5 +135,5 @@ func (m *machine) giveUp() Step {
 		return m.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Deployment exceeded its progress deadline: "+m.awaited())
 	}
 	return m.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded,
-		fmt.Sprintf("the rollout has come no further for %s: %s", m.rolloutDeadline(), m.awaited()))
+		fmt.Sprintf("the rollout has come no further for %s: %s", m.facts.Scope.RolloutDeadline(), m.awaited()))
 }

@@ -7,15 +7,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
-// rolloutDeadline is for how long a rollout may come no further.
-func (m *machine) rolloutDeadline() time.Duration {
-	if deadline := m.facts.Scope.RolloutDeadline(); deadline > 0 {
-		return deadline
-	}
-	return m.settings.RolloutDeadline
-}
-
-// waitForRollout holds a change back while another rollout is in progress, as long as that comes further.
+// waitForRollout holds a change back as long as another rollout makes progress.
 func (m *machine) waitForRollout() Step {
 	if m.facts.Evidence.Rollout.Failed {
 		return m.overtakeOther()
@@ -30,9 +22,8 @@ func (m *machine) waitForRollout() Step {
 	}
 }
 
-// overtakeOther restarts over a rollout that does not complete and is mostly somebody else's, if a change came after its template
-// and some Pod runs without it. The age of the template alone would not do: a Pod that was lost, or a partition that was moved,
-// makes an old rollout incomplete again.
+// overtakeOther restarts over a stuck rollout, usually somebody else's. It takes a change after the template and a Pod without that
+// change. The age of the template is not enough: a lost Pod or a moved partition makes an old rollout incomplete again.
 func (m *machine) overtakeOther() Step {
 	verdict, older := m.judgeStuck()
 	switch verdict.Outcome {
@@ -47,15 +38,15 @@ func (m *machine) overtakeOther() Step {
 		if !older {
 			return m.waitForOther(time.Time{})
 		}
-		// Its containers were started again and have read the change. Whether that helps is seen by when a rollout has to be complete.
-		if deadline := m.facts.Changes.Latest().Add(m.rolloutDeadline()); m.now.Before(deadline) {
+		// The containers have restarted and read the change. They get one deadline to become ready.
+		if deadline := m.facts.Changes.Latest().Add(m.facts.Scope.RolloutDeadline()); m.now.Before(deadline) {
 			return m.waitForOther(deadline)
 		}
 		return m.giveUp()
 	}
 }
 
-// waitUnlessFresh waits for a rollout that may never complete, unless its Pods carry all changes already: then nobody waits for it.
+// waitUnlessFresh waits for a rollout that may never complete, unless its Pods carry all changes already.
 func (m *machine) waitUnlessFresh(wait func() Step) Step {
 	switch freshness.JudgePods(m.facts.Changes, m.facts.Evidence).Outcome {
 	case freshness.NeedsPods:
@@ -67,8 +58,8 @@ func (m *machine) waitUnlessFresh(wait func() Step) Step {
 	}
 }
 
-// judgeStuck judges a rollout that does not complete, and tells whether its template is older than some change. Where a restart of
-// KICK's own has failed, what a container that is down reads at its next start may be the cure.
+// judgeStuck judges a stuck rollout and reports whether its template is older than a change. After KICK's own restart has failed, a
+// change counts even for a container that is down, since it may be the cure.
 func (m *machine) judgeStuck() (verdict freshness.Verdict, older bool) {
 	template := freshness.JudgeTemplate(m.facts.Changes, m.facts.Evidence)
 	if template.Outcome != freshness.Stale {
@@ -84,7 +75,7 @@ func (m *machine) judgeStuck() (verdict freshness.Verdict, older bool) {
 	return verdict, true
 }
 
-// ownFailed tells whether the workload controller gave up on the last restart of this request.
+// ownFailed reports whether the workload controller gave up on the last restart of this request.
 func (m *machine) ownFailed() bool {
 	return m.standing == onTemplate && m.facts.Evidence.Rollout.Failed
 }

@@ -117,7 +117,7 @@ func drawDaily(t *rapid.T) daily {
 	return daily{rapid.Bool().Draw(t, "allow"), rapid.IntRange(0, 23).Draw(t, "hour"), rapid.IntRange(1, 23).Draw(t, "hours")}
 }
 
-// active tells whether the window is; instants on a boundary are not asked.
+// active reports whether the window is active; instants on a boundary are not asked.
 func (d daily) active(at time.Time) bool {
 	since := at.UTC().Hour() - d.hour
 	if since < 0 {
@@ -126,7 +126,7 @@ func (d daily) active(at time.Time) bool {
 	return since < d.hours
 }
 
-// open tells whether windows permit a restart.
+// open reports whether windows permit a restart.
 func open(windows []daily, at time.Time) bool {
 	allowing, allowed := false, false
 	for _, d := range windows {
@@ -214,7 +214,7 @@ func spoil(t *rapid.T, good bool, ways ...func()) {
 	}
 }
 
-// permits is the gate of §7 in plain words: for a policy that asks, exactly one owner, with open windows, in sync.
+// permits is the GitOps gate in plain words: for a policy that asks, exactly one owner, with open windows, in sync.
 func (c cluster) permits(gitOps v1alpha1.GitOps, at time.Time) bool {
 	asksArgo := gitOps.Provider == v1alpha1.ProviderArgoCD || gitOps.Provider == v1alpha1.ProviderAuto
 	asksFlux := gitOps.Provider == v1alpha1.ProviderFlux || gitOps.Provider == v1alpha1.ProviderAuto

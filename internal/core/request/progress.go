@@ -12,29 +12,29 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// How long a rollout takes says little about it: that of a DaemonSet grows with the cluster. One that comes further is waited for, and one
-// that has not done so for the whole deadline is stuck.
+// How long a rollout takes says little, since a DaemonSet grows with the cluster. A rollout is stuck only after a whole deadline
+// without progress.
 
 const (
-	// stillness is after what time without progress it is looked at what a rollout waits for.
+	// stillness is the time without progress after which KICK looks for the cause.
 	stillness = time.Minute
-	// glimpse is for how long a rollout is watched that was not seen before: it may have begun a moment ago.
+	// glimpse is how long KICK watches an unknown rollout before calling it stuck. The rollout may have just begun.
 	glimpse = 10 * time.Second
 )
 
-// pace is what is known of a rollout that is not complete.
+// pace is the judgement of an incomplete rollout.
 type pace struct {
 	// need is what has to be known first.
 	need Need
-	// stuck is true where it has made no progress for the whole deadline.
+	// stuck is true after a whole deadline without progress.
 	stuck bool
 	// again is when to look again.
 	again time.Time
 }
 
-// paceSince judges the pace of the present rollout, where first is the time of its last step as far as that is known without a record.
+// paceSince judges the present rollout. Without a record of its progress, first estimates its last step.
 func (m *machine) paceSince(first func() (time.Time, Need)) pace {
-	evidence, deadline := &m.facts.Evidence, m.rolloutDeadline()
+	evidence, deadline := &m.facts.Evidence, m.facts.Scope.RolloutDeadline()
 	switch {
 	case !evidence.RevisionRead:
 		return pace{need: NeedRevision}
@@ -58,7 +58,7 @@ func (m *machine) paceSince(first func() (time.Time, Need)) pace {
 	leaveBy := m.facts.Stragglers.LeaveBy
 	if m.now.Before(leaveBy) {
 		m.step(m.now, evidence.Rollout.Progress)
-		return pace{again: m.now.Add(deadline / 2)} // Before the time is over that the next Pod has when this one is gone.
+		return pace{again: m.now.Add(deadline / 2)} // Well before the deadline, which begins anew when this Pod is gone.
 	}
 	if !m.facts.Obstacle.Asked {
 		return pace{need: NeedObstacle}
@@ -70,7 +70,7 @@ func (m *machine) paceSince(first func() (time.Time, Need)) pace {
 	return pace{stuck: !m.now.Before(end), again: again}
 }
 
-// lastStep is when the present rollout last came further.
+// lastStep is when the present rollout last made progress.
 func (m *machine) lastStep(first func() (time.Time, Need)) (time.Time, Need) {
 	present, known := m.facts.Evidence.Rollout.Progress, m.status.Progress
 	if known == nil || known.Revision != m.facts.Evidence.Revision.Name {
@@ -92,7 +92,7 @@ func (m *machine) lastStep(first func() (time.Time, Need)) (time.Time, Need) {
 // unchanged is recorded only after a quarter of the deadline.
 func (m *machine) step(at time.Time, present rollout.Progress) {
 	if known := m.status.Progress; known != nil {
-		if m.told() && at.Before(known.MadeAt.Add(m.rolloutDeadline()/4)) {
+		if m.told() && at.Before(known.MadeAt.Add(m.facts.Scope.RolloutDeadline()/4)) {
 			return
 		}
 		present = present.Furthest(countsOf(known))
@@ -107,7 +107,7 @@ func countsOf(known *v1alpha1.Progress) rollout.Progress {
 	return rollout.Progress{Replaced: known.Replaced, Available: known.Available, Remaining: known.Remaining}
 }
 
-// ownSince is when a restart came further that no record is of yet. One that has done anything since it was stamped has done so of late.
+// ownSince estimates the last step of KICK's own restart. Any progress since the stamp is recent.
 func (m *machine) ownSince() (time.Time, Need) {
 	if m.facts.Evidence.Rollout.Progress.Replaced > 0 {
 		return m.now, NeedNothing
@@ -115,9 +115,9 @@ func (m *machine) ownSince() (time.Time, Need) {
 	return m.latest(m.status.CurrentRollout.StartedAt.Time, m.facts.Evidence.Revision.CreatedAt), NeedNothing
 }
 
-// otherSince is the same for a rollout of somebody else that is seen for the first time. It may have been stuck for days.
+// otherSince estimates the last step of somebody else's rollout at first sight. That rollout may have been stuck for days.
 func (m *machine) otherSince() (time.Time, Need) {
-	evidence, stragglers, deadline := &m.facts.Evidence, m.facts.Stragglers, m.rolloutDeadline()
+	evidence, stragglers, deadline := &m.facts.Evidence, m.facts.Stragglers, m.facts.Scope.RolloutDeadline()
 	switch {
 	case m.lastReason() == v1alpha1.ReasonPaused:
 		return m.now, NeedNothing // It has just been resumed.
@@ -128,7 +128,7 @@ func (m *machine) otherSince() (time.Time, Need) {
 	return m.latest(evidence.CreatedAt, evidence.Revision.CreatedAt, stragglers.MovedAt, watched), NeedNothing
 }
 
-// awaited says how far the rollout is and what stands in its way, as far as that was looked for.
+// awaited describes the progress of the rollout and its known obstacles.
 func (m *machine) awaited() string {
 	said := []string{m.facts.Evidence.Rollout.Message}
 	if stragglers := m.facts.Stragglers; stragglers != nil && stragglers.Unseen != "" {
@@ -142,7 +142,8 @@ func (m *machine) awaited() string {
 	return strings.Join(said, "; ")
 }
 
-// which says of which Pods it is told that they carry a change, empty for all. On a node that does not answer an old one may still run.
+// which limits the claim that every Pod carries a change, empty for no limit. An old Pod may still run on a node that does not
+// answer.
 func (m *machine) which() string {
 	var which string
 	if m.facts.Evidence.Rollout.Partial {
@@ -165,7 +166,7 @@ func nodes(names []string) string {
 	return shown
 }
 
-// told tells whether the stored status says how far the rollout is.
+// told reports whether the stored message shows the present progress.
 func (m *machine) told() bool {
 	ready := meta.FindStatusCondition(m.status.Conditions, v1alpha1.ConditionReady)
 	return ready != nil && strings.HasPrefix(ready.Message, cut(m.facts.Evidence.Rollout.Message, maxMessage))

@@ -20,9 +20,6 @@ const DefaultTTL = 24 * time.Hour
 type Settings struct {
 	// TTL is how long a terminal request is kept.
 	TTL time.Duration
-	// RolloutDeadline is for how long a rollout may come no further before it no longer holds back a newer change, and before a
-	// restart counts as failed, for workloads whose policies do not say.
-	RolloutDeadline time.Duration
 	// OverrideUnchecked is true where nothing checks who may override. Then nobody may.
 	OverrideUnchecked bool
 }

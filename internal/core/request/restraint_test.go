@@ -142,7 +142,7 @@ func TestAPersonWhoAsksForARestart(t *testing.T) {
 		w.decide()
 		w.expect("WaitingForGate/OutsideSchedule")
 	})
-	t.Run("passes windows by override, and only once (C076)", func(t *testing.T) {
+	t.Run("passes windows by override, and only once", func(t *testing.T) {
 		w := settled(t, frozen())
 		w.ask("alice", true)
 		w.kick()

@@ -368,7 +368,7 @@ func TestTheClockIsLookedAtWhileAnOpeningIsWaitedFor(t *testing.T) {
 	}
 	w.now = at(8*3600 - 40)
 	if step := w.decide(); !step.RecheckAt.Equal(at(8 * 3600)) {
-		t.Errorf("in the last minute it looks again at %s, want the opening (C070)", step.RecheckAt)
+		t.Errorf("in the last minute it looks again at %s, want the opening", step.RecheckAt)
 	}
 	w.now = at(8 * 3600)
 	w.kick()

@@ -20,7 +20,7 @@ import (
 
 var (
 	noon     = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	settings = request.Settings{TTL: time.Hour, RolloutDeadline: 15 * time.Minute}
+	settings = request.Settings{TTL: time.Hour}
 	db       = deps.Source{Kind: v1alpha1.Secret, Name: "db"}
 )
 

@@ -35,8 +35,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	return state
 }
 
-// ReduceDaemonSet drops from spec and status of a DaemonSet what this package does not read. The selector and the Pod
-// template are not its business and stay.
+// ReduceDaemonSet drops the fields that this package does not read, except for the selector and the Pod template.
 func ReduceDaemonSet(set *appsv1.DaemonSet) {
 	spec, status := &set.Spec, &set.Status
 	set.Spec = appsv1.DaemonSetSpec{

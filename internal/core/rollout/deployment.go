@@ -72,8 +72,7 @@ func (s *State) failed(conditions []appsv1.DeploymentCondition) {
 	}
 }
 
-// ReduceDeployment drops from spec and status of a Deployment what this package does not read. The selector and the Pod
-// template are not its business and stay.
+// ReduceDeployment drops the fields that this package does not read, except for the selector and the Pod template.
 func ReduceDeployment(deployment *appsv1.Deployment) {
 	spec, status := &deployment.Spec, &deployment.Status
 	deployment.Spec = appsv1.DeploymentSpec{
@@ -98,10 +97,9 @@ func ReduceDeployment(deployment *appsv1.Deployment) {
 	}
 }
 
-// DeploymentRevision finds the current ReplicaSet of a Deployment among those given, rs*(w) of the model: the one with the same template,
-// as the controller does itself. The number that the Deployment carries would not do. Where it is also scaled, its controller does that
-// first, and notes the new generation while number and conditions are still those of the former template. There is none while the
-// controller has not seen the present spec, nor before it has made one.
+// DeploymentRevision finds the ReplicaSet with the present template, as the Deployment controller does. The revision number is not
+// reliable: a controller that also has to scale observes the new generation while number and conditions are still the old ones.
+// There is no revision before the controller has seen the spec and created the ReplicaSet.
 func DeploymentRevision(deployment *appsv1.Deployment, replicaSets []appsv1.ReplicaSet) (Revision, bool) {
 	if deployment.Status.ObservedGeneration < deployment.Generation {
 		return Revision{}, false

@@ -1,13 +1,7 @@
-// Package rollout tells how far the rollout of a workload is: complete(w) and the evidence under σ(w), §6 of the
-// model. It is the one place that knows when a Deployment, StatefulSet or DaemonSet counts as rolled out; the rules
-// are those of `kubectl rollout status`.
+// Package rollout measures the progress of a Deployment, StatefulSet or DaemonSet, by the rules of `kubectl rollout status`.
 package rollout
 
 import "time"
-
-// DefaultDeadline is for how long a rollout may come no further before it no longer holds back a newer change, and before KICK
-// gives up on its own.
-const DefaultDeadline = 15 * time.Minute
 
 // State is the progress of a workload's current rollout.
 type State struct {
@@ -15,7 +9,7 @@ type State struct {
 	Complete bool
 	// Failed: the controller itself gave up on a template (a Deployment's progress deadline). See Concerning.
 	Failed bool
-	// FailedAt is when it did, in whole seconds, and FailedRevision on which revision, as far as that is known.
+	// FailedAt and FailedRevision say when, in whole seconds, and on which revision the controller gave up, if known.
 	FailedAt       time.Time
 	FailedRevision string
 	// Paused: the template may change but nothing is rolled out (Deployment).
@@ -24,21 +18,18 @@ type State struct {
 	Manual bool
 	// Partial: a complete rollout still leaves Pods of an older template running (a StatefulSet's partition).
 	Partial bool
-	// Alone: a complete rollout has left no Pod of another template, not even one that is shutting down. It is false also where the status
-	// of the workload does not tell.
+	// Alone: the status proves that a complete rollout has left no old Pod, not even a terminating one.
 	Alone bool
 	// Leaving is true where the status of the workload says that Pods are shutting down, and will say when they are gone.
 	Leaving bool
-	// Progress is how far a rollout has come that is not complete, and Missing how many Pods should be of the present template and
-	// available, and are not.
+	// Progress counts the work of an incomplete rollout. Missing counts the Pods that are not yet updated and available.
 	Progress Progress
 	Missing  int32
 	// Available: some Pod is available, so all its containers run.
 	Available bool
-	// RevisedBy is an instant, in whole seconds, at which the present revision existed; zero if none is known. It is no
-	// evidence of what runs, and only tells for which changes the revision need not be looked up.
+	// RevisedBy is a whole second at which the present revision existed, zero if unknown. It only saves looking up the revision.
 	RevisedBy time.Time
-	// Revision is the name of that of the present template, where the status of the workload tells it: that of a StatefulSet does.
+	// Revision names the present revision if the status does, as a StatefulSet's does.
 	Revision string
 	// Message says in words what an incomplete rollout waits for.
 	Message string

@@ -25,7 +25,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	case state.Manual:
 		state.Complete = true
 		return state
-	case state.Partial && status.Replicas > desired: // Nothing else waits for them, and what they run on is not to cost a restart.
+	case state.Partial && status.Replicas > desired: // Surplus Pods are about to go and must not cause a restart.
 		state.Message = fmt.Sprintf("%d replicas too many are still running", status.Replicas-desired)
 	case status.UpdatedReplicas < due:
 		state.Message = fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, due) + ordered(set)
@@ -42,8 +42,8 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	return state
 }
 
-// ordered adds what a person may have to do. The controller of a StatefulSet that takes its Pods one after the other waits
-// for one that is not ready even when the template that made it so has been replaced (kubernetes/kubernetes#67250).
+// ordered adds advice for a StatefulSet with ordered Pods. Its controller waits for an unready Pod even after the faulty template is
+// replaced (kubernetes/kubernetes#67250).
 func ordered(set *appsv1.StatefulSet) string {
 	if set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement || set.Status.ReadyReplicas >= replicas(set.Spec.Replicas) {
 		return ""
@@ -60,8 +60,7 @@ func partition(set *appsv1.StatefulSet) int32 {
 	return *rolling.Partition
 }
 
-// ReduceStatefulSet drops from spec and status of a StatefulSet what this package does not read. The selector and the Pod
-// template are not its business and stay.
+// ReduceStatefulSet drops the fields that this package does not read, except for the selector and the Pod template.
 func ReduceStatefulSet(set *appsv1.StatefulSet) {
 	spec, status := &set.Spec, &set.Status
 	set.Spec = appsv1.StatefulSetSpec{

@@ -12,11 +12,11 @@ import (
 
 // Stragglers is what the Pods of a workload and their nodes tell about a rollout that is not complete.
 type Stragglers struct {
-	// MovedAt is when a Pod was last made, or got ready with the present template, of those that are there.
+	// MovedAt is the last time at which an existing Pod was created, or became ready with the present template.
 	MovedAt time.Time
 	// Ready is the number of ready Pods of the present template. The status of the workload hides them behind old Pods that are not ready.
 	Ready int32
-	// LeaveBy is when the grace of the last Pod of a former template ends that is shutting down, zero for none.
+	// LeaveBy is the latest end of a grace period among the old Pods, zero for none.
 	LeaveBy time.Time
 	// Down are the nodes that are not ready and keep the rollout from being complete, in order.
 	Down []string
@@ -26,10 +26,10 @@ type Stragglers struct {
 	Unseen string
 }
 
-// OnlyDown tells whether the rollout would be complete if all nodes were ready.
+// OnlyDown reports whether the rollout would be complete if all nodes were ready.
 func (s *Stragglers) OnlyDown() bool { return len(s.Down) > 0 && !s.Elsewhere }
 
-// Stragglers finds out what a rollout in this state waits for, from all Pods of the workload, where down are the nodes that are not ready.
+// Stragglers finds the cause of an incomplete rollout among all Pods of the workload. The nodes in down are not ready.
 func (s State) Stragglers(pods []corev1.Pod, present *Revision, down map[string]bool) Stragglers {
 	var found Stragglers
 	places := map[string]bool{}
@@ -70,8 +70,8 @@ func Suspects(pods []corev1.Pod) []string {
 	return slices.Compact(nodes)
 }
 
-// placeOf names what a Pod takes up in its workload: a DaemonSet has one place on each node, and the Pods of a StatefulSet have names that
-// only one can have. A ReplicaSet makes another Pod at once for one that is finished or shuts down, which then takes up none.
+// placeOf names the place of a Pod in its workload: its node in a DaemonSet, its name in a StatefulSet. A finished or terminating
+// Pod of a ReplicaSet has no place, since it is replaced at once.
 func placeOf(pod *corev1.Pod) string {
 	controller := metav1.GetControllerOfNoCopy(pod)
 	finished := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
@@ -99,7 +99,7 @@ func readiness(pod *corev1.Pod) *corev1.PodCondition {
 	return nil
 }
 
-// made tells whether a Pod is of a revision: it belongs to that ReplicaSet, or has the hash by which a ControllerRevision is named.
+// made reports whether a Pod belongs to a revision, by its ReplicaSet or by the hash of its ControllerRevision.
 func made(pod *corev1.Pod, revision *Revision) bool {
 	if revision == nil {
 		return false

@@ -13,9 +13,8 @@ import (
 // digested begins the digest of a Pod template.
 const digested = "template/"
 
-// Digest tells one Pod template from another as the Deployment controller does: the label that it gives to the templates of its
-// ReplicaSets does not count. A template that has been reduced to what decisions read carries its digest as its resourceVersion, which
-// means nothing otherwise.
+// Digest identifies a Pod template. Like the Deployment controller, it ignores the label pod-template-hash. A slimmed template keeps
+// its digest in its otherwise unused resourceVersion.
 func Digest(template *corev1.PodTemplateSpec) string {
 	if strings.HasPrefix(template.ResourceVersion, digested) {
 		return template.ResourceVersion

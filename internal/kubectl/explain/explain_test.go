@@ -33,7 +33,7 @@ func at(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.S
 func situation(edits ...func(*explain.Input)) explain.Input {
 	in := explain.Input{
 		Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web", Now: at(600),
-		Settings:  request.Settings{TTL: time.Hour, RolloutDeadline: 15 * time.Minute},
+		Settings:  request.Settings{TTL: time.Hour},
 		Standings: map[deps.Source]explain.SourceState{},
 	}
 	in.References = []deps.Reference{
