@@ -2,7 +2,6 @@ package histories
 
 import (
 	"maps"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,24 +13,19 @@ import (
 // action draws what is to happen and returns it, to be done now or between two writes of the manager.
 type action func(*rapid.T) func()
 
-// actions are all that may happen.
-func (m *machine) actions() map[string]action {
-	all := map[string]action{
-		"wait": m.wait, "kill": m.kill, "interpose": m.interpose, "second leader": m.secondLeader, "clock": m.clock,
-		"policy": m.policy, "remove policy": m.removePolicy, "deny": m.deny, "forget request": m.forgetRequest, "ask": m.ask,
-		"replace workload": m.replaceWorkload, "relabel workload": m.relabelWorkload, "strategy": m.strategy, "pace": m.pace,
-		"owner": m.owner, "orphan": m.orphan, "late write": m.lateWrite,
-	}
-	maps.Copy(all, m.events())
-	return all
+// actions lists all that may happen. An action that is listed twice happens twice as often.
+func (m *machine) actions() []action {
+	repair := func(*rapid.T) func() { return m.repair }
+	return append(m.events(),
+		m.wait, m.wait, m.wait, m.kill, m.interpose, m.lateWrite, m.secondLeader, m.clock, m.policy, m.policy, m.removePolicy, m.deny,
+		m.forgetRequest, m.ask, m.ask, m.replaceWorkload, m.relabelWorkload, m.strategy, m.pace, m.owner, m.orphan, repair)
 }
 
-// events are those that may also come between two writes.
-func (m *machine) events() map[string]action {
-	return map[string]action{
-		"edit": m.edit, "edit again": m.edit, "annotate": m.annotate, "remove source": m.removeSource, "relabel source": m.relabelSource,
-		"native rollout": m.nativeRollout, "rollback": m.rollback, "scale": m.scale, "lose Pod": m.losePod, "crash": m.crash,
-		"pause or resume": m.pauseOrResume, "strip stamp": m.stripStamp, "foreign stamp": m.foreignStamp,
+// events lists the actions that may also happen between two writes of a manager.
+func (m *machine) events() []action {
+	return []action{
+		m.edit, m.edit, m.edit, m.edit, m.edit, m.annotate, m.removeSource, m.relabelSource,
+		m.nativeRollout, m.rollback, m.scale, m.losePod, m.crash, m.pauseOrResume, m.stripStamp, m.foreignStamp,
 	}
 }
 
@@ -102,7 +96,7 @@ func (m *machine) relabelSource(t *rapid.T) func() {
 func (m *machine) nativeRollout(t *rapid.T) func() {
 	w := m.workload(t)
 	shape := rapid.IntRange(-len(shapes), len(shapes)-1).Draw(t, "shape")
-	replicas := int32(rapid.IntRange(-4, 3).Draw(t, "replicas"))
+	replicas := oneOf[int32](t, "replicas", -1, -1, -1, -1, 0, 1, 2, 3)
 	return func() {
 		w.bornFresh = false
 		w.respec(func(s *workloadSpec) {
@@ -129,7 +123,7 @@ func (m *machine) rollback(t *rapid.T) func() {
 }
 
 func (m *machine) scale(t *rapid.T) func() {
-	w, replicas := m.workload(t), int32(rapid.IntRange(0, 3).Draw(t, "replicas"))
+	w, replicas := m.workload(t), oneOf[int32](t, "replicas", 0, 1, 2, 2, 3, 3)
 	return func() { w.respec(func(s *workloadSpec) { s.replicas = replicas }); w.resync() }
 }
 
@@ -246,7 +240,7 @@ func (m *machine) orphan(t *rapid.T) func() {
 }
 
 func (m *machine) deny(t *rapid.T) func() {
-	denies := rapid.IntRange(0, 3).Draw(t, "deny") == 0
+	denies := oneIn(t, "deny", 4)
 	return func() { m.c.denies = denies }
 }
 
@@ -309,10 +303,8 @@ func (m *machine) lateWrite(t *rapid.T) func() {
 
 // interpose lets something happen between two writes of the manager.
 func (m *machine) interpose(t *rapid.T) func() {
-	events := m.events()
-	name := rapid.SampledFrom(slices.Sorted(maps.Keys(events))).Draw(t, "event")
 	writes := rapid.IntRange(1, 4).Draw(t, "writes")
-	event := events[name](t)
+	event := oneOf(t, "event", m.events()...)(t)
 	return func() {
 		for _, leader := range m.c.managers {
 			leader.beforeWrite = atCall(writes, event)
@@ -325,7 +317,7 @@ func (m *machine) kill(t *rapid.T) func() {
 	writes := rapid.IntRange(0, 5).Draw(t, "writes")
 	down := time.Duration(oneOf(t, "down", 0, 3, 45, 1200)) * time.Second
 	latency, skew := drawLatency(t), drawSkew(t)
-	loss := rapid.IntRange(0, 9).Draw(t, "ledger is lost") == 0
+	loss := oneIn(t, "ledger is lost", 10)
 	return func() {
 		if len(m.c.managers) == 0 {
 			return

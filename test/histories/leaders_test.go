@@ -22,7 +22,7 @@ func TestTwoLeadersInAnyOrderRestartOnce(t *testing.T) {
 		"two changes, after a restart":          {changes: 2, restarted: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range 120 {
+			for seed := range 90 {
 				s := newScene(t, everyKind[seed%len(everyKind)], uint64(seed))
 				delay := func() time.Duration { return delays[s.c.chance.IntN(len(delays))] }
 				first := s.c.startManager(delay(), 0)

@@ -29,6 +29,8 @@ type decision struct {
 	w *workload
 	// objection says which promise the stamp of the step would break. It counts only if the API server accepts the stamp.
 	objection string
+	// limit names the known limit that excuses the stamp, if it needs an excuse.
+	limit string
 }
 
 // decided checks a decision before the manager carries it out.

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
@@ -36,15 +37,14 @@ func TestRandomHistories(t *testing.T) {
 	counts := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMachine(t)
-		actions := map[string]func(*rapid.T){"": func(*rapid.T) { m.judge.onlyStaleWait(); m.judge.report() }}
-		for name, action := range m.actions() {
-			actions[name] = func(t *rapid.T) {
-				steps++
-				action(t)()
-				m.c.pass(millis(t, "pause", 0, 7, 90, 450, 800, 1300, 2500, 7000, 45000))
-			}
-		}
-		t.Repeat(actions)
+		actions := m.actions()
+		t.Repeat(map[string]func(*rapid.T){"step": func(t *rapid.T) {
+			steps++
+			oneOf(t, "action", actions...)(t)()
+			m.c.pass(millis(t, "pause", 0, 0, 7, 90, 450, 800, 1300, 2500, 7000, 45000))
+			m.judge.onlyStaleWait()
+			m.judge.report()
+		}})
 		m.settle()
 		stamps += m.judge.stamped
 		for name, n := range m.judge.counts {
@@ -99,10 +99,10 @@ func (m *machine) fresh(keys ...string) map[string]string {
 }
 
 func drawSpec(t *rapid.T, kind v1alpha1.WorkloadKind) workloadSpec {
-	spec := workloadSpec{replicas: rapid.SampledFrom([]int32{0, 1, 2, 3, 3, 9}).Draw(t, "replicas")}
+	spec := workloadSpec{replicas: oneOf[int32](t, "replicas", 0, 1, 1, 2, 2, 3, 3, 9)}
 	spec.id.shape = rapid.IntRange(0, len(shapes)-1).Draw(t, "shape")
 	if kind != v1alpha1.Deployment {
-		spec.onDelete = rapid.IntRange(0, 7).Draw(t, "on delete") == 0
+		spec.onDelete = oneIn(t, "on delete", 8)
 	}
 	if kind == v1alpha1.StatefulSet && !spec.onDelete {
 		spec.partition = int32(max(0, rapid.IntRange(-6, 1).Draw(t, "partition")))
@@ -115,7 +115,7 @@ func drawPace(t *rapid.T) pace {
 		controller: millis(t, "controller", 10, 10, 40, 700, 5000), pull: millis(t, "pull", 20, 100, 600, 3000, 300000),
 		initial: millis(t, "initial", 400, 400, 300000), boot: millis(t, "boot", 100, 1000, 8000, 120000),
 		refresh: millis(t, "refresh", 1000, 59000, 115000), stop: millis(t, "stop", 700, 700, 700, 12000, 600000),
-		stuck: rapid.IntRange(0, 9).Draw(t, "stuck") == 0,
+		stuck: oneIn(t, "stuck", 10),
 	}
 }
 
@@ -128,15 +128,14 @@ func drawSkew(t *rapid.T) time.Duration {
 }
 
 func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
-	often := func(label string, n int) bool { return rapid.IntRange(0, n).Draw(t, label) == 0 }
-	p.Suspend, p.DryRun = often("suspend", 9), often("dry run", 9)
-	if often("select", 3) {
+	p.Suspend, p.DryRun = oneIn(t, "suspend", 10), oneIn(t, "dry run", 10)
+	if oneIn(t, "select", 4) {
 		p.Discovery.WorkloadSelector.MatchLabels = map[string]string{"app": "web"}
 	}
-	if often("depend", 3) {
+	if oneIn(t, "depend", 4) {
 		p.Discovery.DependencySelector = &metav1.LabelSelector{MatchLabels: map[string]string{"tier": "db"}}
 	}
-	if often("by key", 3) {
+	if oneIn(t, "by key", 4) {
 		p.Discovery.Granularity = v1alpha1.GranularityKey
 	}
 	p.Schedule.Windows = rapid.SampledFrom([][]v1alpha1.Window{nil, nil, nil, {allowFour}, {denyFive}, {allowFour, denyFive}, {unreadable}}).
@@ -148,19 +147,27 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 		QuietPeriod: seconds("quiet", 0, 0, 5, 90), MaxQuiet: seconds("max quiet", 60, 20, 300), MinInterval: seconds("interval", 0, 0, 30, 600),
 		RolloutDeadline: seconds("deadline", 900, 120),
 	}
-	if often("flux", 4) {
-		waits := !often("windows alone", 3)
+	if oneIn(t, "flux", 5) {
+		waits := !oneIn(t, "windows alone", 4)
 		p.GitOps = v1alpha1.GitOps{Provider: v1alpha1.ProviderFlux, RequireReconciled: &waits}
 	}
-	if often("limit", 3) {
+	if oneIn(t, "limit", 4) {
 		one := int32(1)
 		p.Restart.MaxConcurrent = &one
 	}
 	return p
 }
 
+// oneOf draws each choice about equally often. On its own, rapid favours the first choices.
 func oneOf[T any](t *rapid.T, label string, choices ...T) T {
-	return rapid.SampledFrom(choices).Draw(t, label)
+	return choices[below(t, label, len(choices))]
+}
+
+// oneIn is true about once in n draws.
+func oneIn(t *rapid.T, label string, n int) bool { return below(t, label, n) == 0 }
+
+func below(t *rapid.T, label string, n int) int {
+	return rand.New(rand.NewPCG(rapid.Uint64().Draw(t, label), rapid.Uint64().Draw(t, label))).IntN(n)
 }
 
 func millis(t *rapid.T, label string, choices ...time.Duration) time.Duration {
@@ -190,7 +197,7 @@ func (m *machine) settle() {
 	m.judge.report()
 }
 
-// permit ends all that hinders a restart.
+// permit leaves one healthy manager in a repaired cluster.
 func (m *machine) permit() {
 	c := m.c
 	for len(c.managers) > 1 {
@@ -203,8 +210,14 @@ func (m *machine) permit() {
 	if len(c.managers) == 0 { // The last one was killed at a write of that hour.
 		c.startManager(0, 0)
 	}
-	c.denies = false
 	c.managers[0].beforeWrite = nil
+	m.repair()
+}
+
+// repair removes all that holds restarts back for good.
+func (m *machine) repair() {
+	c := m.c
+	c.denies = false
 	for _, object := range c.objects.all("KickPolicy") {
 		c.editPolicy(object.GetName(), func(p *v1alpha1.KickPolicySpec) {
 			p.Suspend, p.DryRun = false, false

@@ -126,6 +126,7 @@ func (w *workload) syncDeployment(present *revision) {
 		w.createPod(w.runningRevision(live), 0)
 	case w.spec.paused:
 		w.deleteSurplus(live)
+		return
 	case len(fresh) < int(w.spec.replicas) && len(live) < int(w.spec.replicas)+1:
 		w.createPod(present, 0)
 	case len(fresh) > int(w.spec.replicas):

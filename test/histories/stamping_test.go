@@ -67,6 +67,9 @@ func (j *judge) stamps(m *manager, w *workload, value string) {
 	default:
 		j.once(d)
 	}
+	if d.limit != "" {
+		j.counts[d.limit]++
+	}
 	w.kicks = kicks{value: value, at: d.Now, by: m, request: d.Request.UID, dates: maps.Clone(d.Facts.Changes), wish: d.Facts.Manual}
 }
 
@@ -137,7 +140,7 @@ func (j *judge) undisturbed(d *decision) {
 	if revision == nil || revision.createdAt.After(d.w.changedAt) || d.w.steppedAt.After(d.w.changedAt) {
 		d.object("%s is stamped %s after its rollout came further, which began %s ago", d.w.key, still, j.c.now.Sub(d.w.changedAt))
 	}
-	j.counts[intoRollback]++
+	d.limit = intoRollback
 }
 
 // clockDifference is how far ahead the clock that made a restart may have been for it to count.
@@ -259,5 +262,5 @@ func (j *judge) needed(d *decision) {
 	if cause == "" {
 		d.object("I1, I6: %s is stamped, and every container carries every change", d.w.key)
 	}
-	j.counts[cause]++
+	d.limit = cause
 }
