@@ -231,7 +231,7 @@ func (w *waiter) judge(look *look) (seen, error) {
 	maps.DeleteFunc(judged.Open, func(open deps.Source, _ time.Time) bool { // A later manual restart may have replaced the awaited one.
 		return open.Kind == v1alpha1.Manual && look.request != nil && covered(look.request, w.manual)
 	})
-	switch replaced := look.gathered.Evidence.Rollout.Complete && !judged.Stale; {
+	switch replaced := look.gathered.Evidence.Rollout.Complete && !judged.Stale && len(judged.Undecided) == 0; {
 	case replaced && judged.Awaited:
 		return seen{line: fmt.Sprintf("old Pods that are still shutting down: %d", len(judged.Leaving))}, nil
 	case replaced:

@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// action draws what is to happen and returns it, to be done now or between two writes of the manager.
+// action draws an event. The event runs at once or between two writes of a manager.
 type action func(*rapid.T) func()
 
 // actions lists all that may happen. An action that is listed twice happens twice as often.
@@ -218,7 +218,7 @@ func (m *machine) replaceWorkload(t *rapid.T) func() {
 	}
 }
 
-// orphan deletes a workload and leaves its Pods, which the same one takes over that is made anew, perhaps with another template.
+// orphan recreates a workload around its Pods, sometimes with another template.
 func (m *machine) orphan(t *rapid.T) func() {
 	w := m.workload(t)
 	image := rapid.IntRange(0, 3).Draw(t, "image")
@@ -253,7 +253,7 @@ func (m *machine) forgetRequest(t *rapid.T) func() {
 	}
 }
 
-// ask is a person who asks for a restart.
+// ask requests a restart by hand.
 func (m *machine) ask(t *rapid.T) func() {
 	w, override := m.workload(t), rapid.Bool().Draw(t, "override")
 	by := oneOf(t, "by", "alice", "alice", "bob")
@@ -266,7 +266,7 @@ func (m *machine) ask(t *rapid.T) func() {
 			wish.Namespace, wish.Name = namespace, requestAddress(w.key).name
 			wish.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: w.key.kind, Name: w.key.name, UID: w.uid}
 		}
-		at := metav1.NewMicroTime(m.c.now.Add(ahead)) // by the clock of who asks
+		at := metav1.NewMicroTime(m.c.now.Add(ahead)) // by the person's clock
 		if last := wish.Spec.Manual; last != nil && at.Before(&last.RequestedAt) {
 			return // The webhook refuses that.
 		}
@@ -312,7 +312,7 @@ func (m *machine) interpose(t *rapid.T) func() {
 	}
 }
 
-// kill lets a manager die at one of its next writes, or now; another one follows. The ledger may be lost on the way.
+// kill ends a manager now or before one of its next writes, and starts a successor. The ledger may be lost in between.
 func (m *machine) kill(t *rapid.T) func() {
 	writes := rapid.IntRange(0, 5).Draw(t, "writes")
 	down := time.Duration(oneOf(t, "down", 0, 3, 45, 1200)) * time.Second
@@ -340,7 +340,7 @@ func (m *machine) kill(t *rapid.T) func() {
 	}
 }
 
-// secondLeader starts another manager that believes to lead, or ends all but one.
+// secondLeader starts a second leader, or stops the older of two.
 func (m *machine) secondLeader(t *rapid.T) func() {
 	latency, skew := drawLatency(t), drawSkew(t)
 	return func() {

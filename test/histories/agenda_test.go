@@ -41,7 +41,7 @@ func (c *cluster) reach(later time.Time) {
 		for _, w := range c.workloads {
 			w.keepPods()
 		}
-		c.now = later
+		c.now, c.reconciles = later, 0
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"reflect"
+	"time"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -73,7 +74,7 @@ func (w writer) Create(_ context.Context, object client.Object, _ ...client.Crea
 		}
 		object.SetGeneration(1)
 		w.save(object)
-		c.collectGarbage()
+		c.after(300*time.Millisecond, c.collectGarbage) // The owner may be gone already.
 		return nil
 	})
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// explained checks that an explanation, which looks at all evidence whether or not the decision needs it, says the same as
-// the decision: it is what the kubectl plugin shows.
+// explained checks that the explanation of the plugin agrees with the decision. The explanation reads all evidence.
 func (j *judge) explained(d *decision) {
 	facts, complete := d.completed()
 	if !complete {
@@ -22,11 +21,11 @@ func (j *judge) explained(d *decision) {
 	if shown.Status.Phase != decided.Status.Phase || reasonOf(&shown.Status) != reasonOf(&decided.Status) || shown.Stamp != decided.Stamp {
 		evidence := d.Facts.Evidence
 		if evidence.Rollout.Leaving && !evidence.PodsRead && shown.Status.Phase == v1alpha1.PhaseSucceeded {
-			return // Whether those lack anything that shut down is looked at later.
+			return // The decision checks terminating Pods later.
 		}
 		concluded := !evidence.PodsRead && (!evidence.RunsSince.IsZero() || len(evidence.Earlier.Lacked) > 0)
 		if concluded && (!explanation.Stale || fulfilled(explanation)) {
-			j.counts[quietCrash]++ // It was concluded that Pods run, and those have just died or gone.
+			j.counts[quietCrash]++ // The decision relied on Pods that have just died.
 			return
 		}
 		j.fail("%s is explained as %s/%s (stamp %q) and decided as %s/%s (stamp %q)", d.w.key, shown.Status.Phase,
@@ -44,8 +43,7 @@ func fulfilled(explanation request.Explanation) bool {
 	})
 }
 
-// completed are the facts of a decision with the evidence that it did not ask for. It reports false if the workload is not
-// what it was.
+// completed adds the evidence that the decision did not ask for. It returns false if the workload has changed.
 func (d *decision) completed() (request.Facts, bool) {
 	facts, inspection := d.Facts, (&workloads.Client{Live: d.m.c}).Inspect(d.Workload)
 	if d.w.generation != d.Workload.Generation() {
@@ -63,7 +61,7 @@ func (d *decision) completed() (request.Facts, bool) {
 	return facts, true
 }
 
-// explainedGate: the link that the status names is among those shown as closed, and no restart is made past one.
+// explainedGate checks that the explanation shows the status's reason as a closed link, and no closed link beside a stamp.
 func (j *judge) explainedGate(d *decision, explanation request.Explanation) {
 	var closed []string
 	for _, link := range explanation.Gate {
@@ -89,7 +87,7 @@ func (d *decision) decidedBefore() bool {
 	return d.Request.Status.Phase == v1alpha1.PhaseExecuting && current != nil && current.Stamp == d.Step.Stamp
 }
 
-// explainedEvidence: what is judged is what the lines say.
+// explainedEvidence checks that the verdict follows from the evidence shown.
 func (j *judge) explainedEvidence(d *decision, explanation request.Explanation) {
 	if !d.Facts.Evidence.Rollout.Complete {
 		return // Over a rollout that is stuck the template is judged, not the Pods.

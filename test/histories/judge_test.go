@@ -75,11 +75,10 @@ func (j *judge) story() string {
 	return strings.Join(lines, "\n")
 }
 
-// tolerance is by how much the clock of the manager may differ from the API server's: two whole seconds, which are told
-// from whole seconds.
+// tolerance is how far a manager's corrected clock can be wrong: two seconds, and one more for rounding.
 const tolerance = 3 * time.Second
 
-// The limits of the evidence that docs/model.md names.
+// The limits of the evidence that docs/limits.md names.
 const (
 	wholeSeconds  = "loss: a first sight has whole seconds"
 	removedUnseen = "loss: a first sight cannot date a removed key"
@@ -88,6 +87,7 @@ const (
 	changedBack   = "loss: changed and changed back unseen"
 	cameBack      = "loss: an optional source was missing and came back as it was"
 	filesKept     = "loss: a container restarted on files of a source that was deleted and came back as it was"
+	keyMissing    = "loss: the kubelet cannot refresh a volume that lacks a required key"
 	stampAhead    = "loss: the stamp is dated ahead of its revision"
 	givenUp       = "loss: the stamp was removed again and again"
 	inherited     = "loss: a workload was made anew around its Pods while KICK was away"
@@ -99,11 +99,12 @@ const (
 	lateList   = "extra: a list of Pods was a moment behind"
 	quietCrash = "extra: a container or Pod died a moment ago, and its workload did not show it"
 	overtaking = "extra: over a rollout that does not complete"
+	traceless  = "extra: an old Pod left before KICK saw it shut down"
 	// A revision that is taken up again does not tell when.
 	intoRollback = "extra: into a rollback, whose revision is old"
 )
 
-// sourceChanged is told of all that may make an evaluation legitimate.
+// sourceChanged notes that the consumers of a source may now get a request.
 func (j *judge) sourceChanged(name deps.Source) {
 	for _, w := range j.c.workloads {
 		if len(shapes[w.spec.id.shape].usesOf(name)) > 0 {
@@ -112,7 +113,7 @@ func (j *judge) sourceChanged(name deps.Source) {
 	}
 }
 
-// scopeChanged is told when workloads or sources may have come into scope, or what was observed was lost.
+// scopeChanged notes that any workload may now get a request.
 func (j *judge) scopeChanged() {
 	for _, w := range j.c.workloads {
 		w.bornFresh = false

@@ -39,8 +39,8 @@ type pod struct {
 	// pulledAt is when an image was last pulled for it.
 	pulledAt time.Time
 
-	// busy is true while the kubelet is starting its containers. It looks after the Pod again when it is done: at once if something has
-	// happened meanwhile, and otherwise when the files are due.
+	// busy is true while the kubelet starts containers. The next sync follows at once if something happened meanwhile,
+	// or after the usual time if a periodic sync was due.
 	busy, happened, due bool
 }
 
@@ -65,7 +65,7 @@ type container struct {
 type reading struct {
 	use use
 	content
-	// at is when what was read came from the API server: for files that is before the container started.
+	// at is when the content came from the API server. For files, that is before the container started.
 	at time.Time
 }
 
@@ -125,7 +125,7 @@ func (p *pod) mount() {
 	p.look()
 }
 
-// look is the kubelet looking after the Pod: it has the files brought up to date, and starts what is to run, one after the other.
+// look is one sync of the Pod by the kubelet. It refreshes the files and starts the containers in turn.
 func (p *pod) look() {
 	if p.busy {
 		p.happened = true
@@ -136,7 +136,7 @@ func (p *pod) look() {
 	p.startEach(p.toStart())
 }
 
-// routine is a look that is due for no other reason than that time has passed.
+// routine is the periodic sync.
 func (p *pod) routine() {
 	if p.busy {
 		p.due = true

@@ -32,7 +32,7 @@ const (
 	// flushDelay is the time from a reconcile of a source to the flush of the ledger.
 	flushDelay = 3 * time.Second
 	// maxReconciles is how many reconciles one instant may hold. More are a busy loop.
-	maxReconciles = 200
+	maxReconciles = 500
 )
 
 // silent is the context of all calls. It discards the log.
@@ -212,8 +212,8 @@ func (m *manager) queueAfter(d time.Duration, name string, job func()) {
 
 // work runs the due jobs in random order. It has a goroutine of its own so that a request can stall.
 func (m *manager) work() {
-	for n, began := 0, m.c.now; len(m.due) > 0 && !m.dead; n++ {
-		if n > maxReconciles && m.c.now.Equal(began) {
+	for len(m.due) > 0 && !m.dead {
+		if m.c.reconciles++; m.c.reconciles > maxReconciles {
 			m.c.judge.fail("%s reconciles without a pause", m)
 			break
 		}

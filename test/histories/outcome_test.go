@@ -52,7 +52,7 @@ func (j *judge) decided(m *manager, made restarts.Decision) {
 	j.explained(d)
 }
 
-// repeatable: a step that was stored decides the same again.
+// repeatable checks that the same facts lead to the same step once its status is stored.
 func (j *judge) repeatable(d *decision) {
 	again := request.Next(d.Step.Status, d.Facts, d.Settings, d.Now)
 	overtakes := d.Request.Status.Phase == v1alpha1.PhaseExecuting && !d.Facts.Evidence.Rollout.Complete && !d.Step.Status.Phase.Terminal()

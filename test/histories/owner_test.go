@@ -68,7 +68,8 @@ func (flux) Presence(context.Context, v1alpha1.GitOpsProvider) gitops.Presence {
 func (m *machine) owner(t *rapid.T) func() {
 	w := m.workload(t)
 	state := rapid.SampledFrom([]reconciling{
-		inSync, inSync, {ready: "Unknown"}, {ready: "False"}, {ready: "True", suspended: true}, {absent: true}, {ready: "True", remote: true},
+		inSync, inSync, {ready: "Unknown"}, {ready: "False"}, {ready: "True", suspended: true},
+		{absent: true}, {ready: "True", remote: true},
 	}).Draw(t, "state")
 	lasts := time.Duration(oneOf(t, "lasts", 1, 40, 4000)) * time.Second
 	return func() {

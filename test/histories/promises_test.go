@@ -145,6 +145,15 @@ func TestEveryChangeIsActedOnInTheEnd(t *testing.T) {
 			s.c.pass(time.Minute)
 			s.c.relabel(db, nil)
 		},
+		"while the only Pod pulls its image for longer than the deadline": func(s *scene, _ *manager) {
+			s.w.respec(func(spec *workloadSpec) { spec.id.shape, spec.replicas = 2, 1 })
+			s.c.pass(time.Minute)
+			s.w.pace.pull = 20 * time.Minute
+			s.w.deletePod(s.w.live()[0])
+			s.c.pass(time.Minute)
+			s.w.pace = brisk
+			s.rotate("2")
+		},
 		"seen by a clock that is late": func(s *scene, m *manager) {
 			m.skew = -1700 * time.Millisecond
 			s.c.pass(time.Minute)
@@ -192,7 +201,7 @@ func TestAKillBeforeAnyWriteNeitherLosesNorRepeatsARestart(t *testing.T) {
 	}
 }
 
-// I3: one change restarts a workload of any kind once, and each kind is told complete by its own rule.
+// I3: one change restarts a workload of any kind once.
 func TestAChangeRestartsEveryKindOnce(t *testing.T) {
 	inEveryKind(t, func(s *scene) {
 		s.lead()

@@ -17,8 +17,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// defaults of rapid's flags for this package: some 20,000 steps, the same ones each time, so that a run that fails says
-// something about what was changed. The soak draws new ones.
+// defaults of rapid's flags. The seed is fixed, so only a change of the code can make a run fail. The soak draws new seeds.
 var defaults = map[string]string{
 	"rapid.checks": "60", "rapid.steps": "180", "rapid.seed": "1", "rapid.nofailfile": "true",
 }
@@ -30,8 +29,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// Whatever happens, the promises are kept at every step; and once everything is permitted and holds still, every request
-// ends and all Pods carry what their sources hold, with nothing but timers and watches to get there.
+// KICK keeps its promises at every step. Once the cluster is repaired and calm, every request ends and every Pod is fresh.
 func TestRandomHistories(t *testing.T) {
 	steps, stamps := 0, 0
 	counts := map[string]int{}
@@ -138,14 +136,15 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 	if oneIn(t, "by key", 4) {
 		p.Discovery.Granularity = v1alpha1.GranularityKey
 	}
-	p.Schedule.Windows = rapid.SampledFrom([][]v1alpha1.Window{nil, nil, nil, {allowFour}, {denyFive}, {allowFour, denyFive}, {unreadable}}).
-		Draw(t, "windows")
+	p.Schedule.Windows = rapid.SampledFrom([][]v1alpha1.Window{
+		nil, nil, nil, {allowFour}, {denyFive}, {allowFour, denyFive}, {unreadable},
+	}).Draw(t, "windows")
 	seconds := func(label string, choices ...int) *metav1.Duration {
 		return &metav1.Duration{Duration: time.Duration(rapid.SampledFrom(choices).Draw(t, label)) * time.Second}
 	}
 	p.Restart = v1alpha1.Restart{
-		QuietPeriod: seconds("quiet", 0, 0, 5, 90), MaxQuiet: seconds("max quiet", 60, 20, 300), MinInterval: seconds("interval", 0, 0, 30, 600),
-		RolloutDeadline: seconds("deadline", 900, 120),
+		QuietPeriod: seconds("quiet", 0, 0, 5, 90), MaxQuiet: seconds("max quiet", 60, 20, 300),
+		MinInterval: seconds("interval", 0, 0, 30, 600), RolloutDeadline: seconds("deadline", 900, 120),
 	}
 	if oneIn(t, "flux", 5) {
 		waits := !oneIn(t, "windows alone", 4)
@@ -203,7 +202,7 @@ func (m *machine) permit() {
 	for len(c.managers) > 1 {
 		c.managers[1].stop()
 	}
-	c.pass(time.Hour) // for those that are down
+	c.pass(time.Hour) // Killed managers get their successors.
 	for len(c.managers) > 1 {
 		c.managers[1].stop()
 	}
@@ -240,7 +239,7 @@ func (m *machine) repair() {
 	}
 }
 
-// open names what has not come to an end.
+// open names the requests and rollouts that have not ended.
 func (m *machine) open() string {
 	var open []string
 	for _, w := range m.c.sortedWorkloads() {

@@ -48,7 +48,9 @@ func (j *judge) reads(m *manager, at address) {
 	}
 	name := deps.Source{Kind: v1alpha1.SourceKind(at.kind), Name: at.name}
 	if s := j.c.sources[name]; s != nil {
-		m.sightings[name] = sighting{name, j.c.objects[at].GetResourceVersion(), m.ledger.Get(sourceKey(name)), s.written, j.c.now, m.clock.Now()}
+		m.sightings[name] = sighting{
+			name, j.c.objects[at].GetResourceVersion(), m.ledger.Get(sourceKey(name)), s.written, j.c.now, m.clock.Now(),
+		}
 	}
 }
 

@@ -67,8 +67,7 @@ func (w *workload) revisionOf(id templateID) *revision {
 	return nil
 }
 
-// present is the revision of the present template: an old one that is taken up again, or a new one. A paused Deployment
-// gets none.
+// present finds or creates the revision of the present template. A paused Deployment gets no new revision.
 func (w *workload) present() *revision {
 	var newest int64
 	found := w.revisionOf(w.spec.id)
@@ -139,7 +138,7 @@ func (w *workload) syncDeployment(present *revision) {
 	w.resync()
 }
 
-// runningRevision is the one that a paused Deployment scales.
+// runningRevision returns the revision that a paused Deployment scales.
 func (w *workload) runningRevision(live []*pod) *revision {
 	if len(live) > 0 {
 		return live[0].revision
@@ -153,7 +152,7 @@ func (w *workload) deleteSurplus(live []*pod) {
 	}
 }
 
-// oldestOther is a Pod of another revision, one that is not ready before the others.
+// oldestOther returns a Pod of another revision. It prefers a Pod that is not ready.
 func (w *workload) oldestOther(live []*pod, present *revision) *pod {
 	var found *pod
 	for _, p := range live {

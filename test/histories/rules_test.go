@@ -47,7 +47,7 @@ func matches(selector *metav1.LabelSelector, labels map[string]string) bool {
 	return true
 }
 
-// rulesFor picks those that act, else the dry runs, else the suspended ones.
+// rulesFor picks the acting policies, else the dry runs, else the suspended policies.
 func rulesFor(objects store, labels map[string]string) rules {
 	var acting, dry, suspended rules
 	for _, object := range objects.all("KickPolicy") {
@@ -112,7 +112,7 @@ func (r rules) deadline() time.Duration {
 	return 15 * time.Minute
 }
 
-// part is what counts of a content.
+// part returns the given keys of some content, or all of it for nil.
 func part(data map[string]string, keys []string) map[string]string {
 	if keys == nil || data == nil {
 		return data

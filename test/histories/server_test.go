@@ -36,6 +36,8 @@ type cluster struct {
 	now     time.Time
 	agenda  []entry
 	counter int
+	// reconciles counts the jobs of all managers at the present instant.
+	reconciles int
 	// chance picks the order in which managers work on their queues.
 	chance *rand.Rand
 

@@ -42,13 +42,13 @@ type use struct {
 	optional  bool
 }
 
-// environment tells what is read when the container starts from what is read from files.
+// environment reports whether the container reads the source into its environment.
 func (u use) environment() bool { return u.way == envFrom || u.way == envKey }
 
 // files reports whether it is read from files that the kubelet has written.
 func (u use) files() bool { return !u.environment() && u.way != unmounted }
 
-// keys are those that are read, nil for all.
+// keys returns the keys that the container reads, nil for all.
 func (u use) keys() []string {
 	if u.key == "" {
 		return nil
@@ -87,7 +87,9 @@ var shapes = []shape{
 		{"app", db, projected, "", false}, {"side", db, projected, "", false}, {"app", mail, projected, "b", true},
 	}},
 	{apps: []string{"app"}, uses: []use{{"", mail, unmounted, "", false}, {"app", cfg, envKey, "a", true}}},
-	{sidecars: []string{"proxy"}, apps: []string{"app"}, uses: []use{{"proxy", cfg, envFrom, "", true}, {"app", mail, wholeVolume, "", true}}},
+	{sidecars: []string{"proxy"}, apps: []string{"app"}, uses: []use{
+		{"proxy", cfg, envFrom, "", true}, {"app", mail, wholeVolume, "", true},
+	}},
 	{apps: []string{"app"}},
 }
 
@@ -224,6 +226,8 @@ func (u use) volume() corev1.VolumeSource {
 	case secret:
 		return corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: name.Name, Items: items, Optional: &u.optional}}
 	default:
-		return corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: name, Items: items, Optional: &u.optional}}
+		return corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
+			LocalObjectReference: name, Items: items, Optional: &u.optional,
+		}}
 	}
 }

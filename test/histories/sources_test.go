@@ -33,7 +33,7 @@ type change struct {
 
 // content is what can be read of a source at some time.
 type content struct {
-	// version counts the changes of the source; -1 is that of a source that does not exist.
+	// version counts the changes of the source. It is -1 if the source does not exist.
 	version int
 	data    map[string]string
 	readAt  time.Time
@@ -68,7 +68,7 @@ func (c *cluster) write(name deps.Source, data map[string]string) {
 		present = &source{uid: types.UID(c.id()), created: c.second(), written: c.second(), labels: map[string]string{"tier": "db"}}
 		c.sources[name] = present
 		if history := c.history[name]; len(history) == 0 || !maps.Equal(history[len(history)-1].data, data) {
-			// The date of one that was deleted a moment ago may be the same.
+			// A source that was deleted in the same second may have had the same date.
 			c.history[name] = append(history, change{at: c.now, data: data, undated: c.removedAt[name].After(c.second())})
 		}
 		present.data = data
@@ -100,7 +100,7 @@ func onlyRemoves(before, after map[string]string) bool {
 	return true
 }
 
-// annotate writes metadata only, by a manager that owns content or by another one.
+// annotate writes only metadata. The writer may own content too.
 func (c *cluster) annotate(name deps.Source, byOwner bool) {
 	present := c.sources[name]
 	if byOwner {
@@ -145,8 +145,7 @@ func (c *cluster) sourceMoved(name deps.Source, s *source) {
 
 func sourceAddress(name deps.Source) address { return address{string(name.Kind), name.Name} }
 
-// scheduleRefresh lets the kubelets look after running Pods, each in its time. They do so all the time, which changes nothing as long as no
-// source does.
+// scheduleRefresh schedules the periodic sync of each Pod. The model skips these syncs while no source changes.
 func (c *cluster) scheduleRefresh() {
 	c.touchedAt = c.now
 	for _, w := range c.sortedWorkloads() {

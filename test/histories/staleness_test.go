@@ -122,14 +122,15 @@ func (o comparison) bound() time.Time {
 
 // startedAfter reports whether a manager has started soon after an instant, and so may not have seen what happened then.
 func (c *cluster) startedAfter(at time.Time) bool {
-	return slices.ContainsFunc(c.managers, func(m *manager) bool { return m.since.After(at) && m.since.Before(at.Add(blind)) })
+	return slices.ContainsFunc(c.managers, func(m *manager) bool {
+		return m.since.After(at.Add(-tolerance)) && m.since.Before(at.Add(blind))
+	})
 }
 
-// blind is how long a manager may have been away, or its successor take to see what it did not act on.
+// blind is the longest time without a manager.
 const blind = 30 * time.Minute
 
-// excuse names the documented limit by which the core may take a container to carry what it does not, empty for none. The
-// partition is that which the core saw.
+// excuse names the known limit that makes a stale container look fresh, if any. It takes the partition as KICK saw it.
 func (c *cluster) excuse(o comparison, partition int32) string {
 	change := c.history[o.r.use.source][o.change]
 	name, date := o.r.use.source, o.date
@@ -147,6 +148,8 @@ func (c *cluster) excuse(o comparison, partition int32) string {
 		return cameBack // as it was on record, which knows nothing of what was there in between
 	case o.r.use.files() && o.k.restarts > 0 && !c.removedAt[o.r.use.source].Before(change.at):
 		return filesKept
+	case o.r.use.files() && o.r.use.requiredKey() != "" && change.data[o.r.use.key] == "":
+		return keyMissing
 	case early && doubt != "":
 		return doubt
 	case early && date.Equal(change.at.Truncate(time.Second)):

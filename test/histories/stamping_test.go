@@ -15,16 +15,16 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// kicks are the restarts of a workload by KICK.
+// kicks describes the last restart of a workload by KICK.
 type kicks struct {
 	value   string
 	at      time.Time
 	by      *manager
 	request types.UID
 	dates   map[deps.Source]time.Time
-	// wish is the last that they fulfilled, nil for none.
+	// wish is the manual restart that it fulfilled, or nil.
 	wish *v1alpha1.ManualRestart
-	// removed tells that somebody has taken the stamp away since, though it may be back.
+	// removed is true if somebody has removed the stamp since, even if it is back.
 	removed bool
 }
 
@@ -113,6 +113,8 @@ func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
 	switch {
 	case r == nil || r.Spec.TargetRef.UID != w.uid || !holdsSlot(&r.Status):
 		return false
+	case w.kicks.by != m && w.kicks.at.Add(tolerance).After(m.since):
+		return false
 	case last == nil:
 		return m.since.Equal(m.c.now) && r.Status.CurrentRollout.StartedAt.Add(tolerance).Before(m.since) &&
 			slices.Contains(rulesFor(m.cache, w.labels), p)
@@ -123,24 +125,30 @@ func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
 
 func holdsSlot(s *v1alpha1.KickRequestStatus) bool {
 	reason := reasonOf(s)
-	replaced := s.CurrentRollout != nil && s.CurrentRollout.ReplacedAt != nil
-	return s.Phase == v1alpha1.PhaseExecuting && !replaced && (reason == v1alpha1.ReasonStamping || reason == v1alpha1.ReasonRollingOut)
+	return s.Phase == v1alpha1.PhaseExecuting && (reason == v1alpha1.ReasonStamping || reason == v1alpha1.ReasonRollingOut)
 }
 
-// undisturbed: no stamp comes over a rollout that comes further.
+// undisturbed checks that no stamp interrupts a rollout that has made progress within the deadline.
 func (j *judge) undisturbed(d *decision) {
-	status := d.w.status
-	shrinks := status.updated == status.replicas && status.replicas > d.w.spec.replicas // Of the new Pods there are only too many.
-	still := j.c.now.Sub(d.w.steppedAt)
-	seen := tolerance + d.w.pace.controller // What comes further shows in the status only when the workload controller writes it.
-	if d.w.completed || shrinks || d.w.gaveUp() || still >= d.rules.deadline()-seen {
-		return
+	w, revision, known := d.w, d.w.revisionOf(d.w.spec.id), d.Request.Status.Progress
+	shrinks := w.status.updated == w.status.replicas && w.status.replicas > w.spec.replicas // Only surplus Pods are left.
+	// Progress shows only when the workload controller writes the status.
+	recent := j.c.now.Add(tolerance + w.pace.controller - d.rules.deadline())
+	rollback := revision != nil && !revision.createdAt.After(w.changedAt)
+	// KICK counts old Pods while a request is open, and for its own restart only after half a minute.
+	watched := d.Request.Status.OpenSince().Add(tolerance).Before(w.shrunkAt) && w.shrunkAt.Sub(w.kicks.at) > 30*time.Second+tolerance
+	switch {
+	case w.completed || shrinks || w.gaveUp():
+	case w.leavesAfter(recent):
+		d.object("%s is stamped while an old Pod shuts down", w.key)
+	case w.steppedAt.After(recent) && rollback && (w.steppedAt.Equal(w.changedAt) || known != nil && known.MadeAt.Time.Before(w.changedAt)):
+		d.limit = intoRollback
+	case w.steppedAt.After(recent), w.shrunkAt.After(recent) && watched:
+		d.object("%s is stamped %s after the last new Pod and %s after the last old Pod",
+			w.key, j.c.now.Sub(w.steppedAt), j.c.now.Sub(w.shrunkAt))
+	case w.leftAt.After(recent):
+		d.limit = traceless
 	}
-	revision := d.w.revisionOf(d.w.spec.id)
-	if revision == nil || revision.createdAt.After(d.w.changedAt) || d.w.steppedAt.After(d.w.changedAt) {
-		d.object("%s is stamped %s after its rollout came further, which began %s ago", d.w.key, still, j.c.now.Sub(d.w.changedAt))
-	}
-	d.limit = intoRollback
 }
 
 // clockDifference is how far ahead the clock that made a restart may have been for it to count.
@@ -167,7 +175,8 @@ func (j *judge) restrained(d *decision) {
 	}
 	quiet := d.rules.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.QuietPeriod })
 	most := d.rules.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.MaxQuiet })
-	if record := d.Request.Status.CurrentRollout; record != nil && record.Stamp == d.Step.Stamp && !j.c.ruledAt.Before(record.StartedAt.Add(-tolerance)) {
+	if record := d.Request.Status.CurrentRollout; record != nil && record.Stamp == d.Step.Stamp &&
+		!j.c.ruledAt.Before(record.StartedAt.Add(-tolerance)) {
 		return // It was decided under other policies.
 	}
 	opened := d.Step.Status.OpenSince()
@@ -185,8 +194,7 @@ func (j *judge) restrained(d *decision) {
 	}
 }
 
-// once is I6: a stamp that is still on the template and whose request is still there is followed by another one only
-// for a later change.
+// once checks I6: while a stamp and its request remain, only a later change brings another stamp.
 func (j *judge) once(d *decision) {
 	last := d.w.kicks
 	if d.asked() || last.value == "" || last.value != d.w.spec.id.stamp || last.request != d.Request.UID {
@@ -200,7 +208,7 @@ func (j *judge) once(d *decision) {
 	j.fail("I6: %s is stamped again for changes that its stamp %s covers", d.w.key, last.value)
 }
 
-// caused: what a restart is said to be about has changed since the last one.
+// caused checks that every named cause has changed since the last restart.
 func (j *judge) caused(d *decision) {
 	last, known := d.w.kicks, d.w.kicks.request == d.Request.UID && d.w.kicks.value == d.w.spec.id.stamp
 	if len(d.Step.Status.Causes) == 0 {
@@ -217,7 +225,8 @@ func (j *judge) caused(d *decision) {
 			d.object("%s is said to be restarted for %s, whose wish was fulfilled", d.w.key, cause.Name)
 		case cause.Kind == v1alpha1.Manual:
 		case !d.Facts.Changes[name].Equal(cause.ChangedAt.Time):
-			d.object("%s is said to be restarted for the change of %s at %s, the last is of %s", d.w.key, name, cause.ChangedAt, d.Facts.Changes[name])
+			d.object("%s is said to be restarted for the change of %s at %s, the last is of %s",
+				d.w.key, name, cause.ChangedAt, d.Facts.Changes[name])
 		case known && !cause.ChangedAt.After(last.dates[name]) && !lacked[name]:
 			d.object("%s is said to be restarted for %s, which has not changed since the last restart", d.w.key, name)
 		}
@@ -227,11 +236,13 @@ func (j *judge) caused(d *decision) {
 // startedBefore reports whether some container has been running since before an instant.
 func (w *workload) startedBefore(at time.Time) bool {
 	return slices.ContainsFunc(w.live(), func(p *pod) bool {
-		return slices.ContainsFunc(p.containers, func(k *container) bool { return (k.running || k.ended) && inSeconds(k.started).Time.Before(at) })
+		return slices.ContainsFunc(p.containers, func(k *container) bool {
+			return (k.running || k.ended) && inSeconds(k.started).Time.Before(at)
+		})
 	})
 }
 
-// needed is I1 and I6: some running container has not read the last change of a source, or cannot be told from one.
+// needed checks I1 and I6: a running container lacks a change, or a known limit makes it look so.
 func (j *judge) needed(d *decision) {
 	cause := ""
 	for _, o := range j.c.compare(d.w.live(), d.view) {

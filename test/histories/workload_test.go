@@ -44,8 +44,8 @@ type workload struct {
 	syncing    bool
 	// noted are the replicas that the controller of a Deployment has scaled its ReplicaSets for.
 	noted int32
-	// past are the Pods of the last moments, unkept is true when they have changed since, and lists counts the lists of them
-	// that a cache answered.
+	// past holds the recent states of the Pods, and unkept is true if the Pods have changed since.
+	// lists counts the lists from the cache.
 	past   []pastPods
 	unkept bool
 	lists  int
@@ -55,11 +55,12 @@ type workload struct {
 	movedAt     time.Time
 	completed   bool // the present template was rolled out once
 	completedAt time.Time
-	// steppedAt is when the rollout of the present template last came further than ever before, and steps how far that was.
-	steppedAt time.Time
-	steps     rollout.Progress
-	bornFresh bool // after all its sources were observed, and nothing has happened since
-	kicks     kicks
+	// steps holds the best counts of the present rollout. At steppedAt a new Pod last improved them, and at shrunkAt an old Pod.
+	// leftAt is when an old Pod was last shutting down within its grace period.
+	steps                       rollout.Progress
+	steppedAt, shrunkAt, leftAt time.Time
+	bornFresh                   bool // after all its sources were observed, and nothing has happened since
+	kicks                       kicks
 }
 
 type workloadSpec struct {
@@ -72,8 +73,8 @@ type workloadSpec struct {
 
 // pace is how fast things go.
 type pace struct {
-	// controller is the time the workload controller takes to act, pull that for an image, initial that of an init container, and boot that
-	// between start and readiness.
+	// controller is the delay of the workload controller, pull the time for an image, and initial the run of an init container.
+	// boot is the time from start to readiness.
 	controller, pull, initial, boot time.Duration
 	// refresh is how long the kubelet takes to look after a Pod again for which it has nothing else to do.
 	refresh time.Duration
@@ -87,12 +88,12 @@ type pace struct {
 type workloadStatus struct {
 	observed                             int64
 	desired, replicas, updated           int32
-	ready, updatedReady                  int32
+	ready                                int32
 	terminating, misscheduled            int32
 	revisionNumber                       int64
 	currentRevision, updateRevision      string
 	currentReplicas, progressingRevision int64
-	// failedAt is when the controller gave up a rollout, and failedRevision which one. That stays until another one makes progress.
+	// failedAt is when the controller gave up on failedRevision. Both stay until another rollout makes progress.
 	failedAt       time.Time
 	failedRevision string
 }
@@ -139,7 +140,7 @@ func (c *cluster) orphan(w *workload) {
 	c.collectGarbage()
 }
 
-// takeOver makes the Pods and revisions of a former workload those of this one.
+// takeOver adopts the Pods and revisions of a deleted workload.
 func (w *workload) takeOver(former *workload) {
 	w.pods, w.revisions, w.unkept = former.pods, former.revisions, true
 	for _, p := range w.pods {
@@ -149,7 +150,7 @@ func (w *workload) takeOver(former *workload) {
 	w.resync()
 }
 
-// inherits reports whether the workload has taken over Pods of a former one.
+// inherits reports whether the workload has adopted older Pods.
 func (w *workload) inherits() bool {
 	return w != nil && slices.ContainsFunc(w.pods, func(p *pod) bool { return p.created.Before(w.created) })
 }
@@ -167,8 +168,7 @@ func (w *workload) respec(change func(*workloadSpec)) {
 	}
 	if before.id != w.spec.id {
 		w.changedAt, w.completed = w.c.now, false
-		there := of(w.live(), w.revisionOf(w.spec.id))
-		w.steppedAt, w.steps = w.c.now, rollout.Progress{Replaced: int32(len(there)), Available: int32(countReady(there))}
+		w.steppedAt, w.steps = w.c.now, w.progress()
 		w.kicks.removed = w.kicks.removed || w.spec.id.stamp != w.kicks.value
 	}
 	w.moved()
@@ -193,7 +193,6 @@ func (w *workload) writeStatus(present *revision) {
 	}
 	fresh := of(live, present)
 	status.updated, status.ready = int32(len(fresh)), int32(countReady(live))
-	status.updatedReady = int32(countReady(fresh))
 	status.terminating, status.misscheduled = 0, 0
 	for _, p := range w.pods {
 		if p.deleted && w.key.kind == v1alpha1.Deployment && w.c.countsTerminating {
@@ -212,7 +211,7 @@ func (w *workload) writeStatus(present *revision) {
 	if status.updated > w.status.updated || status.ready > w.status.ready {
 		status.failedAt = time.Time{}
 	}
-	w.step(present, rollout.Progress{Replaced: status.updated, Available: status.updatedReady})
+	w.step()
 	if present != nil && w.rolledOut(live, fresh) {
 		if !w.completed {
 			w.completedAt = w.c.now
@@ -227,15 +226,32 @@ func (w *workload) writeStatus(present *revision) {
 	}
 }
 
-// step notes that the rollout comes further: a Pod more is replaced or available, or an old one shuts down in time.
-func (w *workload) step(present *revision, now rollout.Progress) {
-	leaving := slices.ContainsFunc(w.pods, func(p *pod) bool {
-		return p.deleted && p.revision != present && w.c.now.Before(p.deletedAt.Add(grace))
-	})
-	if now.Beyond(w.steps) || leaving {
+func (w *workload) progress() rollout.Progress {
+	live := w.live()
+	fresh := of(live, w.revisionOf(w.spec.id))
+	return rollout.Progress{Replaced: int32(len(fresh)), Available: int32(countReady(fresh)), Remaining: int32(len(live) - len(fresh))}
+}
+
+// step notes the progress of the rollout.
+func (w *workload) step() {
+	now := w.progress()
+	if now.Replaced > w.steps.Replaced || now.Available > w.steps.Available {
 		w.steppedAt = w.c.now
 	}
-	w.steps = rollout.Progress{Replaced: max(w.steps.Replaced, now.Replaced), Available: max(w.steps.Available, now.Available)}
+	if now.Remaining < w.steps.Remaining {
+		w.shrunkAt = w.c.now
+	}
+	if w.leavesAfter(w.c.now) {
+		w.leftAt = w.c.now
+	}
+	w.steps = w.steps.Furthest(now)
+}
+
+// leavesAfter reports whether an old Pod is shutting down, with a grace period that ends after the given time.
+func (w *workload) leavesAfter(at time.Time) bool {
+	return slices.ContainsFunc(w.pods, func(p *pod) bool {
+		return p.deleted && p.revision.id != w.spec.id && p.deletedAt.Add(grace).After(at)
+	})
 }
 
 // rolledOut is the truth about the rollout of the present template.

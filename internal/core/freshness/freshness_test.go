@@ -271,7 +271,9 @@ func TestPodOf(t *testing.T) {
 		ContainerStatuses: []corev1.ContainerStatus{
 			running("app", 9, 2),
 			{Name: "waiting", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{}}},
-			{Name: "exited", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{StartedAt: metav1.NewTime(at(5))}}},
+			{Name: "exited", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
+				StartedAt: metav1.NewTime(at(5)), FinishedAt: metav1.NewTime(at(300)),
+			}}},
 		},
 	}}
 	got, runs := freshness.PodOf(live)
@@ -279,6 +281,9 @@ func TestPodOf(t *testing.T) {
 		{Name: "init", StartedAt: at(2)},
 		{Name: "sidecar", StartedAt: at(4)},
 		{Name: "app", StartedAt: at(9)},
+	}, Waiting: []freshness.Container{
+		{Name: "waiting"},
+		{Name: "exited", FilesAsOf: at(180)},
 	}, FirstRun: at(2), References: []deps.Reference{
 		{Source: db, Readers: []deps.Reader{{Container: "app", Channel: deps.Environment}}, Whole: true, Required: true},
 	}}

@@ -27,6 +27,8 @@ type Pod struct {
 	FirstRun time.Time
 	// Containers lists the containers that have read their sources.
 	Containers []Container
+	// Waiting lists the containers that have yet to start, or to start again, in a Pod that the kubelet has accepted.
+	Waiting []Container
 	// References come from the Pod's own spec, because OnDelete or a partition may keep a Pod of an older template.
 	References []deps.Reference
 }
@@ -64,6 +66,8 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 		// its sources again at its next start.
 		if r.running || r.initial && r.over() {
 			evidence.Containers = append(evidence.Containers, Container{Name: r.name, StartedAt: r.began, FilesAsOf: filesOf(r, runs)})
+		} else {
+			evidence.Waiting = append(evidence.Waiting, r.waiting())
 		}
 	}
 	return evidence, true

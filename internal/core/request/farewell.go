@@ -23,7 +23,7 @@ const (
 	briefShutdown = 5 * time.Second
 )
 
-// finish ends a request once no terminating Pod lacks the changes. The staying Pods carry them already.
+// finish ends a request once no terminating or starting Pod may lack the changes. The other Pods carry them already.
 func (m *machine) finish(phase v1alpha1.Phase, changes freshness.Changes, message string) Step {
 	evidence := &m.facts.Evidence
 	switch {
@@ -39,6 +39,9 @@ func (m *machine) finish(phase v1alpha1.Phase, changes freshness.Changes, messag
 	if again := m.nextLook(lingering); again.After(m.now) {
 		return m.seeOff(phase, fmt.Sprintf("old Pods that are still shutting down: %d", len(lingering)), again)
 	}
+	if undecided := m.undecided(changes); len(undecided) > 0 {
+		return m.seeOff(phase, "waiting for containers that may start on old files, in Pod "+some(undecided), m.now.Add(longestPause))
+	}
 	message += except(lingering)
 	switch {
 	case phase == v1alpha1.PhaseNoLongerRequired:
@@ -50,6 +53,14 @@ func (m *machine) finish(phase v1alpha1.Phase, changes freshness.Changes, messag
 	}
 }
 
+// undecided names the Pods that may yet start on old files. KICK does not wait for Pods on nodes that are down.
+func (m *machine) undecided(changes freshness.Changes) []string {
+	if m.facts.Stragglers.OnlyDown() {
+		return nil
+	}
+	return freshness.Undecided(changes, m.facts.Evidence)
+}
+
 // replacedAt is when the new Pods of a restart had taken over: now, if that is not on record.
 func (m *machine) replacedAt() time.Time {
 	if on := m.status.CurrentRollout.ReplacedAt; on != nil {
@@ -58,7 +69,7 @@ func (m *machine) replacedAt() time.Time {
 	return m.now
 }
 
-// seeOff waits for Pods that shut down.
+// seeOff waits for Pods that shut down or start.
 func (m *machine) seeOff(phase v1alpha1.Phase, message string, again time.Time) Step {
 	var step Step
 	switch {

@@ -7,7 +7,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
-// waitForRollout holds a change back as long as another rollout makes progress.
+// waitForRollout holds a change back while another rollout makes progress.
 func (m *machine) waitForRollout() Step {
 	if m.facts.Evidence.Rollout.Failed {
 		return m.overtakeOther()
@@ -22,8 +22,8 @@ func (m *machine) waitForRollout() Step {
 	}
 }
 
-// overtakeOther restarts over a stuck rollout, usually somebody else's. It takes a change after the template and a Pod without that
-// change. The age of the template is not enough: a lost Pod or a moved partition makes an old rollout incomplete again.
+// overtakeOther restarts over a stuck rollout if a change is newer than its template and a Pod lacks that change. The template's age
+// is not enough, because a lost Pod or a moved partition makes an old rollout incomplete again.
 func (m *machine) overtakeOther() Step {
 	verdict, older := m.judgeStuck()
 	switch verdict.Outcome {
@@ -58,8 +58,8 @@ func (m *machine) waitUnlessFresh(wait func() Step) Step {
 	}
 }
 
-// judgeStuck judges a stuck rollout and reports whether its template is older than a change. After KICK's own restart has failed, a
-// change counts even for a container that is down, since it may be the cure.
+// judgeStuck judges a stuck rollout and reports whether its template is older than a change. If KICK's own restart has failed,
+// containers that are down count too: the change may cure them.
 func (m *machine) judgeStuck() (verdict freshness.Verdict, older bool) {
 	template := freshness.JudgeTemplate(m.facts.Changes, m.facts.Evidence)
 	if template.Outcome != freshness.Stale {

@@ -12,8 +12,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// How long a rollout takes says little, since a DaemonSet grows with the cluster. A rollout is stuck only after a whole deadline
-// without progress.
+// A long rollout is not a failed rollout: a DaemonSet takes longer in a larger cluster. KICK waits while a rollout makes progress.
+// The rollout is stuck after a whole deadline without progress.
 
 const (
 	// stillness is the time without progress after which KICK looks for the cause.
@@ -24,7 +24,7 @@ const (
 
 // pace is the judgement of an incomplete rollout.
 type pace struct {
-	// need is what has to be known first.
+	// need is the missing evidence, if any.
 	need Need
 	// stuck is true after a whole deadline without progress.
 	stuck bool
@@ -32,7 +32,7 @@ type pace struct {
 	again time.Time
 }
 
-// paceSince judges the present rollout. Without a record of its progress, first estimates its last step.
+// paceSince judges the present rollout. If no progress is on record, first estimates the time of the last progress.
 func (m *machine) paceSince(first func() (time.Time, Need)) pace {
 	evidence, deadline := &m.facts.Evidence, m.facts.Scope.RolloutDeadline()
 	switch {
@@ -60,17 +60,20 @@ func (m *machine) paceSince(first func() (time.Time, Need)) pace {
 		m.step(m.now, evidence.Rollout.Progress)
 		return pace{again: m.now.Add(deadline / 2)} // Well before the deadline, which begins anew when this Pod is gone.
 	}
+	if leaveBy.After(moved) { // The Pod takes this date along when it goes.
+		moved, m.status.Progress.MadeAt = leaveBy, metav1.NewMicroTime(leaveBy)
+	}
 	if !m.facts.Obstacle.Asked {
 		return pace{need: NeedObstacle}
 	}
-	again, end := m.now.Add(deadline/3), m.latest(moved, leaveBy).Add(deadline) // What stands in the way may change.
+	again, end := m.now.Add(deadline/3), m.latest(moved).Add(deadline) // What stands in the way may change.
 	if end.Before(again) {
 		again = end
 	}
 	return pace{stuck: !m.now.Before(end), again: again}
 }
 
-// lastStep is when the present rollout last made progress.
+// lastStep returns the time of the last progress.
 func (m *machine) lastStep(first func() (time.Time, Need)) (time.Time, Need) {
 	present, known := m.facts.Evidence.Rollout.Progress, m.status.Progress
 	if known == nil || known.Revision != m.facts.Evidence.Revision.Name {
@@ -134,7 +137,7 @@ func (m *machine) awaited() string {
 	if stragglers := m.facts.Stragglers; stragglers != nil && stragglers.Unseen != "" {
 		said = append(said, "whether their nodes are ready is not known: "+stragglers.Unseen)
 	} else if stragglers != nil && len(stragglers.Down) > 0 {
-		said = append(said, "not ready: "+nodes(stragglers.Down))
+		said = append(said, "not ready: "+some(stragglers.Down))
 	}
 	if obstacle := m.facts.Obstacle.Text; obstacle != "" {
 		said = append(said, obstacle)
@@ -149,18 +152,18 @@ func (m *machine) which() string {
 	if m.facts.Evidence.Rollout.Partial {
 		which = " above the partition"
 	}
-	if stragglers := m.facts.Stragglers; stragglers != nil && stragglers.OnlyDown() {
-		which += " except on nodes that are not ready (" + nodes(stragglers.Down) + ")"
+	if stragglers := m.facts.Stragglers; stragglers.OnlyDown() {
+		which += " except on nodes that are not ready (" + some(stragglers.Down) + ")"
 	}
 	return which
 }
 
-// maxNodes is how many nodes a message names.
-const maxNodes = 3
+// maxNames is how many nodes or Pods a message names.
+const maxNames = 3
 
-func nodes(names []string) string {
-	shown := strings.Join(names[:min(len(names), maxNodes)], ", ")
-	if more := len(names) - maxNodes; more > 0 {
+func some(names []string) string {
+	shown := strings.Join(names[:min(len(names), maxNames)], ", ")
+	if more := len(names) - maxNames; more > 0 {
 		return fmt.Sprintf("%s and %d more", shown, more)
 	}
 	return shown

@@ -27,7 +27,7 @@ func soFar(replaced, available int32) rollout.State {
 }
 
 // A DaemonSet on sixty nodes, whose Pods are replaced one after the other.
-func TestARestartMayTakeAsLongAsItComesFurther(t *testing.T) {
+func TestARestartMayTakeAsLongAsItMakesProgress(t *testing.T) {
 	w := restarting(t)
 	for pod := range int32(60) {
 		w.pass(300)
@@ -46,7 +46,7 @@ func TestARestartMayTakeAsLongAsItComesFurther(t *testing.T) {
 	}
 }
 
-func TestARestartFailsOnceItHasComeNoFurtherForTheDeadline(t *testing.T) {
+func TestARestartFailsAfterADeadlineWithoutProgress(t *testing.T) {
 	for name, later := range map[string]rollout.State{
 		"it stands still":                       soFar(5, 4),
 		"a Pod was lost and is there again":     soFar(5, 4),
@@ -114,6 +114,20 @@ func TestAPodThatShutsDownWithinItsGraceIsProgress(t *testing.T) {
 	if w.decide(); w.status.Phase != v1alpha1.PhaseFailed {
 		t.Errorf("%s a deadline later", w.steps[len(w.steps)-1])
 	}
+}
+
+func TestTheGraceOfAPodStillCountsWhenThePodIsGone(t *testing.T) {
+	w := restarting(t)
+	w.facts.Evidence.Rollout = soFar(0, 0)
+	w.stragglers = rollout.Stragglers{Elsewhere: true, LeaveBy: w.now.Add(50 * time.Second)}
+	w.pass(60)
+	w.decide()
+	w.stragglers.LeaveBy = time.Time{}
+	w.pass(15*60 - 11)
+	w.decide()
+	w.pass(1)
+	w.decide()
+	w.expect("Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }
 
 // Ten minutes into a rollout something happens that adds no new Pod. The deadline of fifteen minutes counts from there if it is progress.
@@ -192,7 +206,7 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 	})
 }
 
-func TestSomebodyElsesRolloutIsWaitedForAsLongAsItComesFurther(t *testing.T) {
+func TestSomebodyElsesRolloutIsWaitedForAsLongAsItMakesProgress(t *testing.T) {
 	begin := func(t *testing.T) *world {
 		w := newWorld(t)
 		w.pass(24 * 3600)

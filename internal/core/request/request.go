@@ -155,7 +155,7 @@ func newMachine(status v1alpha1.KickRequestStatus, facts Facts, settings Setting
 	if evidence := &machine.facts.Evidence; evidence.RevisionRead {
 		evidence.Rollout = evidence.Rollout.Concerning(evidence.Revision)
 	}
-	if facts.Stragglers != nil && facts.Stragglers.OnlyDown() {
+	if facts.Stragglers.OnlyDown() {
 		machine.facts.Evidence.Rollout.Complete = true
 	}
 	machine.standing = standingOf(status.CurrentRollout, &facts, now)
@@ -169,6 +169,10 @@ func newMachine(status v1alpha1.KickRequestStatus, facts Facts, settings Setting
 	if hasWaited(&status) {
 		machine.facts.Evidence.NoneOlder, machine.facts.Evidence.Waited = time.Time{}, true
 	}
+	unproven := status.Phase == v1alpha1.PhaseExecuting && len(machine.facts.Evidence.Carried.Changes) == 0
+	if unproven || status.Phase == v1alpha1.PhasePending {
+		machine.facts.Evidence.NoneOlder = time.Time{} // A former leader may have found Pods that are older than the workload.
+	}
 	return machine
 }
 
@@ -181,14 +185,15 @@ func hasWaited(status *v1alpha1.KickRequestStatus) bool {
 	return status.Phase == v1alpha1.PhaseExecuting && status.CurrentRollout != nil && status.CurrentRollout.WaitedFor != ""
 }
 
-// Warranted reports whether a workload without a request has stale Pods. The caller has to supply the need, if any, and ask again.
+// Warranted reports whether a workload without a request has stale or undecided Pods.
+// The caller has to supply the need, if any, and ask again.
 func Warranted(facts Facts) (stale bool, need Need) {
 	if !facts.Scope.Managed() || !facts.Evidence.Rollout.Complete {
 		return false, NeedNothing
 	}
 	facts.Evidence.Stamp, facts.Evidence.Appeared, facts.Evidence.Settled = facts.Stamp, facts.Appeared, true
 	verdict := judge(facts.Changes, facts.Evidence)
-	return verdict.Outcome == freshness.Stale, needOf(verdict)
+	return verdict.Outcome == freshness.Stale || len(freshness.Undecided(facts.Changes, facts.Evidence)) > 0, needOf(verdict)
 }
 
 // needOf returns the evidence that a verdict asks for.

@@ -97,9 +97,9 @@ func ReduceDeployment(deployment *appsv1.Deployment) {
 	}
 }
 
-// DeploymentRevision finds the ReplicaSet with the present template, as the Deployment controller does. The revision number is not
-// reliable: a controller that also has to scale observes the new generation while number and conditions are still the old ones.
-// There is no revision before the controller has seen the spec and created the ReplicaSet.
+// DeploymentRevision finds the ReplicaSet with the Deployment's template, as the controller does. The revision number can mislead:
+// a controller that also has to scale notes the new generation while number and conditions still belong to the former template.
+// There is no revision until the controller has seen the spec and created the ReplicaSet.
 func DeploymentRevision(deployment *appsv1.Deployment, replicaSets []appsv1.ReplicaSet) (Revision, bool) {
 	if deployment.Status.ObservedGeneration < deployment.Generation {
 		return Revision{}, false

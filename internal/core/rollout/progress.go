@@ -18,7 +18,8 @@ func progressOf(replaced, remaining, available int32) Progress {
 // Furthest returns the better of each count.
 func (p Progress) Furthest(other Progress) Progress {
 	return Progress{
-		Replaced: max(p.Replaced, other.Replaced), Available: max(p.Available, other.Available), Remaining: min(p.Remaining, other.Remaining),
+		Replaced: max(p.Replaced, other.Replaced), Available: max(p.Available, other.Available),
+		Remaining: min(p.Remaining, other.Remaining),
 	}
 }
 

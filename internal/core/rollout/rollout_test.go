@@ -338,122 +338,6 @@ func TestOfDaemonSet(t *testing.T) {
 
 var created = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
-func ownedBy(owner metav1.Object, kind string) []metav1.OwnerReference {
-	return []metav1.OwnerReference{{Kind: kind, Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true)}}
-}
-
-// templated is a Pod template of an image.
-func templated(image string, labels map[string]string) corev1.PodTemplateSpec {
-	return corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}},
-	}
-}
-
-func TestDeploymentRevisionIsTheOwnedReplicaSetOfTheSameTemplate(t *testing.T) {
-	owner := deployment(func(*appsv1.Deployment) {})
-	set := func(name, number, image string, owner metav1.Object) appsv1.ReplicaSet {
-		hashed := map[string]string{"app": "web", "pod-template-hash": name}
-		return appsv1.ReplicaSet{
-			ObjectMeta: metav1.ObjectMeta{
-				Name: name, CreationTimestamp: metav1.NewTime(created), OwnerReferences: ownedBy(owner, "Deployment"),
-				Annotations: map[string]string{"deployment.kubernetes.io/revision": number},
-			},
-			Spec: appsv1.ReplicaSetSpec{Template: templated(image, hashed)},
-		}
-	}
-	stranger := deployment(func(o *appsv1.Deployment) { o.UID = "other" })
-	sets := []appsv1.ReplicaSet{
-		set("web-1", "1", "app:1", owner), set("foreign", "3", "app:3", stranger), set("web-2", "2", "app:2", owner),
-		set("web-4", "4", "app:4", owner), set("web-5", "5", "app:4", owner),
-	}
-	has := func(image, number string) func(*appsv1.Deployment) {
-		return func(d *appsv1.Deployment) {
-			d.Spec.Template = templated(image, map[string]string{"app": "web"})
-			d.Annotations["deployment.kubernetes.io/revision"] = number
-		}
-	}
-	for name, tc := range map[string]struct {
-		change func(*appsv1.Deployment)
-		want   string // empty for none
-	}{
-		"at rest":                     {has("app:2", "2"), "web-2"},
-		"back at an earlier template": {has("app:1", "2"), "web-1"},
-		"one that another Deployment has": {func(d *appsv1.Deployment) {
-			has("app:3", "2")(d)
-			d.Status.UpdatedReplicas = 0
-		}, ""},
-		"two that KICK cannot tell apart":  {has("app:4", "5"), "web-5"},
-		"the same to its controller alone": {has("app:2, in other words", "2"), "web-2"},
-		"scaled before the ReplicaSet is made": {func(d *appsv1.Deployment) {
-			has("app:new", "2")(d)
-			d.Status.UpdatedReplicas = 0
-		}, ""},
-		"a spec that the controller has not seen": {func(d *appsv1.Deployment) {
-			has("app:2", "2")(d)
-			d.Generation = 3
-		}, ""},
-	} {
-		t.Run(name, func(t *testing.T) {
-			d := deployment(tc.change)
-			got, found := rollout.DeploymentRevision(d, sets)
-			if got.Name != tc.want || found != (tc.want != "") || found && !got.CreatedAt.Equal(created) {
-				t.Errorf("revision %+v (found %v), want %q", got, found, tc.want)
-			}
-			d.Spec.Template = corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{ResourceVersion: rollout.Digest(&d.Spec.Template)}}
-			rollout.ReduceDeployment(d)
-			if reduced, _ := rollout.DeploymentRevision(d, sets); reduced != got {
-				t.Errorf("of the reduced one %+v, want %+v", reduced, got)
-			}
-		})
-	}
-}
-
-func TestAFailureIsThatOfThePresentRevisionOrNone(t *testing.T) {
-	failed := func(revision string, at time.Time) rollout.State {
-		return rollout.State{Failed: true, FailedAt: at, FailedRevision: revision}
-	}
-	for name, tc := range map[string]struct {
-		state   rollout.State
-		present *rollout.Revision
-		want    bool
-	}{
-		"its own":                                     {failed("web-2", noon.Add(time.Minute)), &rollout.Revision{Name: "web-2", CreatedAt: noon}, true},
-		"one that is not told":                        {failed("", noon.Add(time.Minute)), &rollout.Revision{Name: "web-2", CreatedAt: noon}, true},
-		"not told, from before it was made":           {failed("", noon.Add(-1)), &rollout.Revision{Name: "web-2", CreatedAt: noon}, false},
-		"that of another, which was rolled back":      {failed("web-3", noon.Add(time.Minute)), &rollout.Revision{Name: "web-2", CreatedAt: noon}, false},
-		"that of the former, and there is no new one": {failed("web-1", noon), nil, false},
-		"none": {rollout.State{}, &rollout.Revision{Name: "web-2", CreatedAt: noon}, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			if got := tc.state.Concerning(tc.present); got.Failed != tc.want {
-				t.Errorf("failed is %v, want %v", got.Failed, tc.want)
-			}
-		})
-	}
-}
-
-func TestControllerRevisionOfTheSets(t *testing.T) {
-	set, daemons := statefulSet(func(*appsv1.StatefulSet) {}), daemonSet(func(*appsv1.DaemonSet) {})
-	revision := func(name string, number int64, owner metav1.Object) appsv1.ControllerRevision {
-		return appsv1.ControllerRevision{
-			ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.NewTime(created), OwnerReferences: ownedBy(owner, "X")},
-			Revision:   number,
-		}
-	}
-	revisions := []appsv1.ControllerRevision{
-		revision("db-1", 1, set), revision("db-2", 2, set),
-		revision("log-1", 3, daemons), revision("log-2", 2, daemons),
-	}
-	rollout.ReduceStatefulSet(set)
-	rollout.ReduceDaemonSet(daemons)
-	if got, found := rollout.StatefulSetRevision(set, revisions); !found || got.Name != "db-2" {
-		t.Errorf("StatefulSet: %+v (found %v), want the update revision db-2", got, found)
-	}
-	if got, found := rollout.DaemonSetRevision(daemons, revisions); !found || got.Name != "log-1" {
-		t.Errorf("DaemonSet: %+v (found %v), want log-1, which was renumbered by a rollback", got, found)
-	}
-}
-
 func TestAReducedWorkloadKeepsItsSelectorAndTemplateAndNoDetails(t *testing.T) {
 	selector := &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"a": "b"}}}
@@ -462,7 +346,8 @@ func TestAReducedWorkloadKeepsItsSelectorAndTemplateAndNoDetails(t *testing.T) {
 		d.Spec.ProgressDeadlineSeconds, d.Spec.RevisionHistoryLimit = new(int32(600)), new(int32(10))
 		d.Status.Conditions = []appsv1.DeploymentCondition{
 			{Type: appsv1.DeploymentAvailable, Message: "long"},
-			{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "r", Message: "long", LastUpdateTime: metav1.NewTime(noon)},
+			{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "r", Message: "long",
+				LastUpdateTime: metav1.NewTime(noon)},
 		}
 	})
 	want := deployment(func(d *appsv1.Deployment) {

@@ -27,7 +27,7 @@ type Stragglers struct {
 }
 
 // OnlyDown reports whether the rollout would be complete if all nodes were ready.
-func (s *Stragglers) OnlyDown() bool { return len(s.Down) > 0 && !s.Elsewhere }
+func (s *Stragglers) OnlyDown() bool { return s != nil && len(s.Down) > 0 && !s.Elsewhere }
 
 // Stragglers finds the cause of an incomplete rollout among all Pods of the workload. The nodes in down are not ready.
 func (s State) Stragglers(pods []corev1.Pod, present *Revision, down map[string]bool) Stragglers {
@@ -58,7 +58,7 @@ func (s State) Stragglers(pods []corev1.Pod, present *Revision, down map[string]
 	return found
 }
 
-// Suspects are the nodes that may keep a rollout from being complete: those on which a Pod is not ready.
+// Suspects returns the nodes with a Pod that is not ready. These nodes may hold up a rollout.
 func Suspects(pods []corev1.Pod) []string {
 	var nodes []string
 	for i := range pods {
@@ -70,8 +70,8 @@ func Suspects(pods []corev1.Pod) []string {
 	return slices.Compact(nodes)
 }
 
-// placeOf names the place of a Pod in its workload: its node in a DaemonSet, its name in a StatefulSet. A finished or terminating
-// Pod of a ReplicaSet has no place, since it is replaced at once.
+// placeOf names the place that a Pod occupies: its node in a DaemonSet, and otherwise its name. A ReplicaSet replaces a finished or
+// terminating Pod at once, so that Pod occupies no place.
 func placeOf(pod *corev1.Pod) string {
 	controller := metav1.GetControllerOfNoCopy(pod)
 	finished := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded

@@ -75,8 +75,9 @@ func TestStragglers(t *testing.T) {
 			missing: 1, pods: []corev1.Pod{member("a", leaving)}, want: rollout.Stragglers{MovedAt: noon, Elsewhere: true},
 		},
 		"those of a ReplicaSet, which waits for none that shuts down": {
-			missing: 1, pods: []corev1.Pod{member("a", of("log-2")), member("b", of("log-1"), leaving), member("down", of("log-2"), unready)},
-			want: rollout.Stragglers{MovedAt: noon, Ready: 1, LeaveBy: noon.Add(time.Minute), Down: []string{"down"}}, onlyDown: true,
+			missing: 1,
+			pods:    []corev1.Pod{member("a", of("log-2")), member("b", of("log-1"), leaving), member("down", of("log-2"), unready)},
+			want:    rollout.Stragglers{MovedAt: noon, Ready: 1, LeaveBy: noon.Add(time.Minute), Down: []string{"down"}}, onlyDown: true,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -230,6 +230,8 @@ func verdictOf(in Input, explanation request.Explanation) Verdict {
 		return Verdict{Stale, "some container does not provably carry the last change of a source it reads"}
 	case len(explanation.Leaving) > 0:
 		return Verdict{Stale, leaving(explanation)}
+	case len(explanation.Undecided) > 0:
+		return Verdict{Undecided, "a container may yet start on old files, in Pod " + strings.Join(explanation.Undecided, ", ")}
 	case toRead(in) != "":
 		return Verdict{Undecided, "every change that KICK has read is carried, and " + toRead(in)}
 	case explanation.Asked.Stale: // A restart may follow although no running container is older.
