@@ -17,12 +17,13 @@ type rule = queue.Rule[types.NamespacedName]
 
 // Loop describes the controller and its watches.
 func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
+	counted := append(workload.Objects(), source.Objects()...)
 	return queue.Loop[types.NamespacedName]{
 		Name: "kickpolicy", Reconciler: queue.RetryRaces(r.reconcile), Waker: &r.Waker,
 		LogValues: func(name types.NamespacedName) []any { return []any{"policy", name.String()} },
 		Watches: slices.Concat(
 			rule{Keys: r.withSiblings, Matters: queue.Respecified}.On(&v1alpha1.KickPolicy{}),
-			rule{Keys: r.inNamespaceOf, Matters: queue.Respecified, SkipInitial: true}.On(append(workload.Objects(), source.Objects()...)...),
+			rule{Keys: r.inNamespaceOf, Matters: queue.Respecified, SkipInitial: true}.On(counted...),
 		),
 	}
 }
