@@ -29,6 +29,7 @@ func (m *machine) finish(phase v1alpha1.Phase, changes freshness.Changes, messag
 	switch {
 	case evidence.PodsRead && !evidence.PodsLate:
 	case evidence.Rollout.Alone:
+	case len(changes.After(evidence.NoneOlder)) == 0: // The workload never had a Pod without the changes.
 	case evidence.Rollout.Leaving && phase == v1alpha1.PhaseSucceeded && m.now.Before(m.replacedAt().Add(briefShutdown)):
 		// Most old Pods are gone in a moment, and the status of the workload will show it.
 		return m.seeOff(phase, "the new Pods have taken over, and old ones are shutting down", m.replacedAt().Add(briefShutdown))

@@ -123,3 +123,12 @@ func TestPodsReplacedByHandAreSeenOffToo(t *testing.T) {
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded")
 }
+
+// Most workloads of an adopted cluster are younger than their sources. Before Kubernetes 1.35 their status does not count terminating Pods.
+func TestAWorkloadYoungerThanItsChangesEndsWithoutAListOfPods(t *testing.T) {
+	w := newWorld(t)
+	w.facts.Evidence = freshness.Evidence{Rollout: rollout.State{Complete: true}, NoneOlder: w.facts.Changes.Latest()}
+	if step := request.Next(w.status, w.facts, settings, w.now); step.Status.Phase != v1alpha1.PhaseNoLongerRequired {
+		t.Errorf("phase %q, need %v", step.Status.Phase, step.Need)
+	}
+}

@@ -8,6 +8,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
 // Stragglers is what the Pods of a workload and their nodes tell about a rollout that is not complete.
@@ -35,13 +37,13 @@ func (s State) Stragglers(pods []corev1.Pod, present *Revision, down map[string]
 	places := map[string]bool{}
 	for i := range pods {
 		pod := &pods[i]
-		found.MovedAt = later(found.MovedAt, pod.CreationTimestamp.Time)
+		found.MovedAt = instant.Latest(found.MovedAt, pod.CreationTimestamp.Time)
 		if made(pod, present) && isReady(pod) {
 			found.Ready++
-			found.MovedAt = later(found.MovedAt, readiness(pod).LastTransitionTime.Time)
+			found.MovedAt = instant.Latest(found.MovedAt, readiness(pod).LastTransitionTime.Time)
 		}
 		if pod.DeletionTimestamp != nil && !made(pod, present) {
-			found.LeaveBy = later(found.LeaveBy, pod.DeletionTimestamp.Time)
+			found.LeaveBy = instant.Latest(found.LeaveBy, pod.DeletionTimestamp.Time)
 		}
 		switch place := placeOf(pod); {
 		case place == "" || isReady(pod) && made(pod, present):
@@ -109,11 +111,4 @@ func made(pod *corev1.Pod, revision *Revision) bool {
 	}
 	hash := pod.Labels[appsv1.ControllerRevisionHashLabelKey]
 	return hash != "" && strings.HasSuffix(revision.Name, hash)
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }
