@@ -21,7 +21,7 @@ func registered(t *testing.T, all manifests) admissionv1.ValidatingWebhook {
 }
 
 func TestTheGuardKnowsTheAccountAndTheNamespaceOfTheRelease(t *testing.T) {
-	eachRelease(t, func(t *testing.T, r release, all manifests) {
+	eachRelease(t, func(t *testing.T, _ release, all manifests) {
 		pod := only(t, all, anyOf[*appsv1.Deployment]).Spec.Template.Spec
 		guard := registered(t, all)
 		namespace := only(t, all, anyOf[*appsv1.Deployment]).Namespace

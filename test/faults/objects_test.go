@@ -203,8 +203,10 @@ func (f *fleet) acted(ctx context.Context) error {
 		if f.stamps[name] == 0 {
 			continue
 		}
-		if got, err := f.of[name].generation(ctx); err != nil || got < 1+f.stamps[name] {
-			return fmt.Errorf("%s has %d of %d stamps (%v)", f.of[name], got-1, f.stamps[name], err)
+		if got, err := f.of[name].generation(ctx); err != nil {
+			return err
+		} else if got < 1+f.stamps[name] {
+			return fmt.Errorf("%s has %d of %d stamps", f.of[name], got-1, f.stamps[name])
 		}
 		if err := f.of[name].settled(ctx, v1alpha1.PhaseSucceeded); err != nil {
 			return err

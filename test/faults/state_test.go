@@ -3,6 +3,7 @@
 package faults
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -129,7 +130,7 @@ func TestADeletedFingerprintKeyIsRestored(t *testing.T) {
 	must(t, k8s.Delete(t.Context(), before))
 	eventually(t, func() error {
 		after, err := keySecret(t.Context())
-		if err == nil && string(after.Data["key"]) != string(before.Data["key"]) {
+		if err == nil && !bytes.Equal(after.Data["key"], before.Data["key"]) {
 			return errors.New("another key")
 		}
 		return err

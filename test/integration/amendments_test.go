@@ -60,10 +60,10 @@ func (d draw) amendments() []amendment {
 		{"a long interval", func(p *v1alpha1.KickPolicySpec) { p.Restart.MinInterval = lasts(time.Hour) }, nil},
 		{"keys", func(p *v1alpha1.KickPolicySpec) { p.Discovery.Granularity = v1alpha1.GranularityKey }, nil},
 		{"sources of a label none has", func(p *v1alpha1.KickPolicySpec) {
-			p.Discovery.DependencySelector = ptr.To(expression("tier", "Exists"))
+			p.Discovery.DependencySelector = new(expression("tier", "Exists"))
 		}, nil},
 		{"the first source alone", func(p *v1alpha1.KickPolicySpec) {
-			p.Discovery.DependencySelector = ptr.To(expression("app", "In", s.sources[0].GetName()))
+			p.Discovery.DependencySelector = new(expression("app", "In", s.sources[0].GetName()))
 		}, nil},
 		{"other workloads", func(p *v1alpha1.KickPolicySpec) { p.Discovery.WorkloadSelector = expression("app", "In", "other") }, nil},
 		{shortDeadline, func(p *v1alpha1.KickPolicySpec) { p.Restart.RolloutDeadline = lasts(time.Second) }, nil},

@@ -17,12 +17,12 @@ import (
 )
 
 // yamlBlock is a block of YAML in a page.
-var yamlBlock = regexp.MustCompile("(?ms)^```yaml\n(.*?)^```")
+var yamlBlock = regexp.MustCompile("(?ms)^```yaml\n(.*?\n)```")
 
 // manifestsOf are the blocks of a page that are manifests, and not parts of one.
 func manifestsOf(page string) []string {
 	GinkgoHelper()
-	text, err := os.ReadFile(filepath.Join("../..", page))
+	text, err := os.ReadFile(filepath.Join("..", "..", page))
 	Expect(err).NotTo(HaveOccurred())
 	var all []string
 	for _, block := range yamlBlock.FindAllStringSubmatch(string(text), -1) {

@@ -164,11 +164,11 @@ var _ = Describe("kubectl kick restart", func() {
 		}
 		drawn := shows(ctx, "timeline", "-n", namespace, "-o", "svg")
 		for decoder := xml.NewDecoder(strings.NewReader(drawn)); ; {
-			if _, err := decoder.Token(); errors.Is(err, io.EOF) {
+			_, err := decoder.Token()
+			if errors.Is(err, io.EOF) {
 				break
-			} else {
-				Expect(err).NotTo(HaveOccurred())
 			}
+			Expect(err).NotTo(HaveOccurred())
 		}
 		Expect(shows(ctx, append([]string{"calendar", "everything", "-n", namespace, "--days", "3"}, editor...)...)).To(And(
 			ContainSubstring("Openings"), ContainSubstring("█")))

@@ -68,7 +68,7 @@ var _ = Describe("A required source that is missing", func() {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
 		w := statefulSet(namespace, "web", envOfSecretKey("db"))
-		w.Spec.Replicas = replicas(3)
+		w.Spec.Replicas = new(int32(3))
 		adopted(ctx, namespace, source, w)
 
 		Expect(k8s.Delete(ctx, source)).To(Succeed())

@@ -14,7 +14,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -130,7 +129,7 @@ func (d draw) drawWorkload() {
 	switch count := int32(1 + d.IntN(2)); d.IntN(4) { //nolint:gosec // one or two
 	case 0:
 		w := statefulSet(d.namespace, d.name, uses...)
-		w.Spec.Replicas = ptr.To(count)
+		w.Spec.Replicas = new(count)
 		if d.onDelete = !d.unready && d.chance(3); d.onDelete {
 			w.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
 		}
@@ -143,7 +142,7 @@ func (d draw) drawWorkload() {
 		d.workload = w
 	default:
 		w := deployment(d.namespace, d.name, uses...)
-		w.Spec.Replicas = ptr.To(count)
+		w.Spec.Replicas = new(count)
 		d.workload = w
 	}
 	if d.onDelete {
@@ -177,7 +176,7 @@ func (d draw) steps() []step {
 		{"ignored", func(ctx context.Context) { label(ctx, source, "kick.dev/ignore", "true") }},
 		{"deleted", func(ctx context.Context) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, source))).To(Succeed()) }},
 		{"without its key", func(ctx context.Context) { setKey(ctx, source, "key", nil) }},
-		{"with another key", func(ctx context.Context) { setKey(ctx, source, "other", ptr.To("1")) }},
+		{"with another key", func(ctx context.Context) { setKey(ctx, source, "other", new("1")) }},
 		{"Pods replaced", func(ctx context.Context) {
 			nextSecond()
 			deletePods(ctx, s.workload)

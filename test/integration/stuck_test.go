@@ -127,7 +127,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		source := secret(namespace, "db", "1")
 		w := daemonSet(namespace, "log", envFromSecret("db"), everywhereIn(namespace))
 		// With one, the DaemonSet controller would wait for the dead Node before it goes on to the others.
-		w.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateDaemonSet{MaxUnavailable: ptr.To(intstr.FromInt32(2))}
+		w.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateDaemonSet{MaxUnavailable: new(intstr.FromInt32(2))}
 		nowhere := daemonSet(namespace, "nowhere", envFromSecret("db"))
 		nowhere.Spec.Template.Spec.NodeSelector = map[string]string{nodeLabel: "none"}
 		create(ctx, source, w, nowhere)

@@ -51,8 +51,6 @@ func itemsOfSecret(name string, keys ...string) use {
 	return mounted(corev1.VolumeSource{Secret: volume}, "")
 }
 
-func replicas(n int32) *int32 { return &n }
-
 func secretKey(name string) corev1.EnvVar {
 	return corev1.EnvVar{Name: "VALUE", ValueFrom: &corev1.EnvVarSource{
 		SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: named(name), Key: "key"},

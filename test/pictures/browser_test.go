@@ -103,7 +103,7 @@ func (w *witness) see(event any) {
 }
 
 // look opens a page in a tab of its own.
-func look(t *testing.T, browser context.Context, url string, as view) sight {
+func look(browser context.Context, t *testing.T, url string, as view) sight {
 	t.Helper()
 	tab, closeTab := chromedp.NewContext(browser)
 	defer closeTab()

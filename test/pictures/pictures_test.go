@@ -39,7 +39,7 @@ func TestEveryPictureCanBeRead(t *testing.T) {
 			}
 			shown := fmt.Sprintf("%s-%s-%s-%d", filepath.Base(filepath.Dir(filepath.Dir(path))), name, as.scheme, as.width)
 			t.Run(shown, func(t *testing.T) {
-				seen := look(t, ctx, url, as)
+				seen := look(ctx, t, url, as)
 				if err := os.WriteFile(filepath.Join(artefacts, shown+".png"), seen.screenshot, 0o644); err != nil { //nolint:gosec // as above
 					t.Error(err)
 				}
@@ -94,7 +94,7 @@ func TestFaultsAreFound(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			as := view{"dark", 1280}
-			faults := look(t, ctx, write(t, "page.html", "<!DOCTYPE html>"+tc.page), as).faults(as)
+			faults := look(ctx, t, write(t, "page.html", "<!DOCTYPE html>"+tc.page), as).faults(as)
 			if !strings.Contains(strings.Join(faults, "\n"), tc.fault) {
 				t.Errorf("found %q, want %q", faults, tc.fault)
 			}
