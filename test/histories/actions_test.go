@@ -2,6 +2,7 @@ package histories
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,9 +17,10 @@ type action func(*rapid.T) func()
 // actions lists all that may happen. An action that is listed twice happens twice as often.
 func (m *machine) actions() []action {
 	repair := func(*rapid.T) func() { return m.repair }
-	return append(m.events(),
+	return slices.Concat(m.events(), []action{
 		m.wait, m.wait, m.wait, m.kill, m.interpose, m.lateWrite, m.secondLeader, m.clock, m.policy, m.policy, m.removePolicy, m.deny,
-		m.forgetRequest, m.ask, m.ask, m.replaceWorkload, m.relabelWorkload, m.strategy, m.pace, m.owner, m.orphan, repair)
+		m.forgetRequest, m.ask, m.ask, m.replaceWorkload, m.relabelWorkload, m.strategy, m.pace, m.owner, m.orphan, repair,
+	})
 }
 
 // events lists the actions that may also happen between two writes of a manager.

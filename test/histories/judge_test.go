@@ -88,6 +88,7 @@ const (
 	cameBack      = "loss: an optional source was missing and came back as it was"
 	filesKept     = "loss: a container restarted on files of a source that was deleted and came back as it was"
 	keyMissing    = "loss: the kubelet cannot refresh a volume that lacks a required key"
+	redeployed    = "loss: a rollback to a revision from the second of the change"
 	stampAhead    = "loss: the stamp is dated ahead of its revision"
 	givenUp       = "loss: the stamp was removed again and again"
 	inherited     = "loss: a workload was made anew around its Pods while KICK was away"

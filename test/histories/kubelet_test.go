@@ -91,6 +91,7 @@ func (w *workload) deletePod(p *pod) {
 		return
 	}
 	p.deleted, p.deletedAt, p.ready, p.w.unkept = true, w.c.now, false, true
+	w.lostAt = w.c.now
 	w.c.after(w.pace.stop, func() {
 		w := p.w
 		w.pods, w.unkept = slices.DeleteFunc(w.pods, func(other *pod) bool { return other == p }), true
@@ -249,6 +250,7 @@ func (p *pod) crash(k *container) {
 	}
 	k.running, k.formerly, p.ready, p.w.unkept = false, [2]time.Time{k.started, p.w.c.now}, false, true
 	k.restarts++
+	p.w.lostAt = p.w.c.now
 	if k.restarts > 1 {
 		k.waitsUntil = p.w.c.now.Add(backOff)
 		p.after(backOff, p.look)

@@ -120,9 +120,10 @@ func (j *judge) ended(d *decision) {
 			j.fail("the rollout of %s is complete and ends in %s", d.w.key, reason)
 		}
 	default:
-		// A Pod that shuts down counts too, unless its node does not answer.
+		// A Pod that shuts down counts too, unless it runs nothing or its node does not answer.
 		j.carry(slices.DeleteFunc(slices.Clone(d.w.pods), func(p *pod) bool {
-			return p.deleted && j.c.now.After(p.deletedAt.Add(grace+patience-tolerance))
+			runs := slices.ContainsFunc(p.containers, func(k *container) bool { return k.running })
+			return p.deleted && (!runs || j.c.now.After(p.deletedAt.Add(grace+patience-tolerance)))
 		}), d.view, phase)
 	}
 }

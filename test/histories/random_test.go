@@ -169,8 +169,8 @@ func below(t *rapid.T, label string, n int) int {
 	return rand.New(rand.NewPCG(rapid.Uint64().Draw(t, label), rapid.Uint64().Draw(t, label))).IntN(n)
 }
 
-func millis(t *rapid.T, label string, choices ...time.Duration) time.Duration {
-	return oneOf(t, label, choices...) * time.Millisecond
+func millis(t *rapid.T, label string, choices ...int) time.Duration {
+	return time.Duration(oneOf(t, label, choices...)) * time.Millisecond
 }
 
 // settle lets everything hold still, permits everything, and waits.

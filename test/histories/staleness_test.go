@@ -156,6 +156,8 @@ func (c *cluster) excuse(o comparison, partition int32) string {
 		return wholeSeconds // of a key that has not changed since the first sight
 	case early && c.judge.unseen[version{name, o.r.version}]:
 		return changedBack
+	case o.p.revision.id == w.spec.id && !w.changedAt.Before(change.at) && date.Unix() == o.p.revision.createdAt.Unix():
+		return redeployed
 	case err == nil && o.p.revision.id == w.spec.id && stamp.After(o.p.revision.createdAt) && !date.After(stamp):
 		return stampAhead
 	default:

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
@@ -175,12 +176,12 @@ func (j *judge) restrained(d *decision) {
 	}
 	quiet := d.rules.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.QuietPeriod })
 	most := d.rules.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.MaxQuiet })
-	if record := d.Request.Status.CurrentRollout; record != nil && record.Stamp == d.Step.Stamp &&
-		!j.c.ruledAt.Before(record.StartedAt.Add(-tolerance)) {
-		return // It was decided under other policies.
+	open := request.Uncovered(&d.Request.Status, d.Facts.Changes)
+	ruledAt := instant.Latest(j.c.ruledAt, d.m.heard["KickPolicy"])
+	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 && !ruledAt.Before(record.StartedAt.Add(-tolerance)) {
+		return // These changes have had their quiet period under other policies.
 	}
 	opened := d.Step.Status.OpenSince()
-	open := request.Uncovered(&d.Request.Status, d.Facts.Changes)
 	for name, at := range d.Facts.Changes {
 		covered := !at.After(d.w.kicks.dates[name])
 		decidedAt := decidedAt
@@ -266,6 +267,9 @@ func (j *judge) needed(d *decision) {
 	}
 	if cause == "" && (!d.w.completed || !d.Facts.Evidence.Rollout.Complete) {
 		cause = overtaking
+	}
+	if cause == "" && d.Facts.Evidence.PodsLate && j.c.now.Sub(d.w.lostAt) <= lateBy {
+		cause = lateList
 	}
 	if cause == "" && !d.Facts.Evidence.PodsRead && countReady(d.w.live()) < int(d.w.spec.replicas) {
 		cause = quietCrash

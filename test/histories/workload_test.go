@@ -55,6 +55,7 @@ type workload struct {
 	movedAt     time.Time
 	completed   bool // the present template was rolled out once
 	completedAt time.Time
+	lostAt      time.Time // when a Pod or a container last died
 	// steps holds the best counts of the present rollout. At steppedAt a new Pod last improved them, and at shrunkAt an old Pod.
 	// leftAt is when an old Pod was last shutting down within its grace period.
 	steps                       rollout.Progress
