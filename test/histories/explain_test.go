@@ -23,6 +23,10 @@ func (j *judge) explained(d *decision) {
 		if evidence.Rollout.Leaving && !evidence.PodsRead && shown.Status.Phase == v1alpha1.PhaseSucceeded {
 			return // The decision checks terminating Pods later.
 		}
+		if !evidence.PodsRead && len(explanation.Leaving) > 0 && d.w.inherits() && j.c.startedAfter(d.w.created) {
+			j.counts[inherited]++
+			return
+		}
 		concluded := !evidence.PodsRead && (!evidence.RunsSince.IsZero() || len(evidence.Earlier.Lacked) > 0)
 		if concluded && (!explanation.Stale || fulfilled(explanation)) {
 			j.counts[quietCrash]++ // The decision relied on Pods that have just died.
