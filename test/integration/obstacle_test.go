@@ -56,3 +56,19 @@ var _ = Describe("A restart whose Pods are refused", func() {
 		restarted(ctx, 1, surging)
 	}, NodeTimeout(patience*2))
 })
+
+var _ = Describe("A volume for one node", func() {
+	It("gets a warning from preview", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		w := deployment(namespace, "web", envFromSecret("db"))
+		w.Spec.Strategy = appsv1.DeploymentStrategy{Type: appsv1.RollingUpdateDeploymentStrategyType}
+		w.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"},
+		}}}
+		claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "data"}}
+		claim.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}
+		claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}
+		create(ctx, secret(namespace, "db", "1"), claim, w)
+		Expect(shows(ctx, "preview", "-f", manifest(everything(namespace)))).To(ContainSubstring("the volume claim data is ReadWriteOnce"))
+	}, NodeTimeout(patience))
+})

@@ -1,0 +1,106 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/test/testbed"
+)
+
+// sharing creates Deployments that consume one source, and whose Pods take a second to start.
+func sharing(ctx context.Context, source client.Object, number int) []client.Object {
+	GinkgoHelper()
+	var all []client.Object
+	for i := range number {
+		all = append(all, deployment(source.GetNamespace(), fmt.Sprintf("w%d", i), envFromSecret(source.GetName()), podLabel(testbed.LabelStartDelay, "1s")))
+	}
+	create(ctx, source)
+	create(ctx, all...)
+	rolledOut(ctx, all...)
+	return all
+}
+
+// neverMore waits until every workload was restarted, and fails if more than the limit ever were at the same time. It calls halfway once
+// half of them are done.
+func neverMore(ctx context.Context, limit int, all []client.Object, halfway func()) {
+	GinkgoHelper()
+	names := map[client.ObjectKey]bool{}
+	for _, w := range all {
+		names[client.ObjectKey{Namespace: w.GetNamespace(), Name: request.Name(kindOf(w), w.GetName())}] = true
+	}
+	sawWaiting := false
+	Eventually(func(g Gomega) {
+		var list v1alpha1.KickRequestList
+		g.Expect(k8s.List(ctx, &list)).To(Succeed())
+		rolling, done := 0, 0
+		for i := range list.Items {
+			if !names[client.ObjectKeyFromObject(&list.Items[i])] {
+				continue
+			}
+			switch status := &list.Items[i].Status; status.Phase {
+			case v1alpha1.PhaseExecuting:
+				rolling++
+			case v1alpha1.PhaseSucceeded:
+				done++
+			default:
+				sawWaiting = sawWaiting || (status.Gate != nil && status.Gate.Reason == v1alpha1.ReasonConcurrencyLimit)
+			}
+		}
+		if rolling > limit {
+			StopTrying(fmt.Sprintf("%d restarts at the same time", rolling)).Now()
+		}
+		if done >= len(all)/2 && halfway != nil {
+			halfway()
+			halfway = nil
+		}
+		g.Expect(done).To(Equal(len(all)))
+	}).WithContext(ctx).WithTimeout(2 * patience).Should(Succeed())
+	Expect(sawWaiting).To(BeTrue(), "nothing had to wait")
+}
+
+var _ = Describe("The limit on concurrent restarts", func() {
+	It("of a policy holds at all times, and all are restarted in the end", func(ctx SpecContext) {
+		const limit, workloads = 3, 14
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "shared", "1")
+		all := sharing(ctx, source, workloads)
+		most := int32(limit)
+		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) { s.Restart.MaxConcurrent = &most }))
+		barrier(ctx, namespace)
+		rewrite(ctx, source, "2")
+		neverMore(ctx, limit, all, nil)
+		restarted(ctx, 1, all...)
+	}, NodeTimeout(patience*4))
+
+	It("of the cluster holds across namespaces and policies, also when the leader dies over it", func(ctx SpecContext) {
+		const limit, workloads = 3, 7
+		DeferCleanup(func(ctx SpecContext) {
+			output, err := upgradeKick(ctx, "maxConcurrentRestarts=50")
+			Expect(err).NotTo(HaveOccurred(), output)
+		})
+		output, err := upgradeKick(ctx, fmt.Sprintf("maxConcurrentRestarts=%d", limit))
+		Expect(err).NotTo(HaveOccurred(), output)
+		var namespaces []string
+		var sources, all []client.Object
+		for range 2 {
+			source := secret(newNamespace(ctx), "copied", "1")
+			all = append(all, sharing(ctx, source, workloads)...)
+			create(ctx, everything(source.Namespace))
+			namespaces, sources = append(namespaces, source.Namespace), append(sources, source)
+		}
+		barrier(ctx, namespaces...)
+		for _, source := range sources {
+			rewrite(ctx, source, "2")
+		}
+		neverMore(ctx, limit, all, func() { leader(ctx).Kill() })
+		restarted(ctx, 1, all...)
+	}, NodeTimeout(patience*5))
+})
