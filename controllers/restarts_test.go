@@ -126,3 +126,16 @@ func TestARestartWaitsForTheFirstLookAtASource(t *testing.T) {
 		t.Errorf("the workload is restarted (%s), and its new Pods do not start", reason)
 	}
 }
+
+func TestAWorkloadThatIsOrphaningItsPodsIsNotCalledFresh(t *testing.T) {
+	s := newShop(t, 0, "web")
+	all, web, pod := get(s, "all", &v1alpha1.KickPolicy{}), s.deployment("web"), get(s, "web-1-x", &corev1.Pod{})
+	all.Spec.Suspend, web.Finalizers, pod.OwnerReferences = true, []string{metav1.FinalizerOrphanDependents}, nil
+	s.must(s.client.Update(t.Context(), all))
+	s.change()
+	s.decide("web")
+	s.must(s.client.Update(t.Context(), web), s.client.Delete(t.Context(), web), s.client.Update(t.Context(), pod))
+	if got := s.decide("web"); got != v1alpha1.ReasonPolicySuspended {
+		t.Errorf("the request says %s while the old Pod runs", got)
+	}
+}

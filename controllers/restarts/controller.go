@@ -99,6 +99,11 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 		c.slots.release(key)
 		return ctrl.Result{}, c.removeOrphan(ctx, key)
 	}
+	if target.Object().GetDeletionTimestamp() != nil {
+		// It rolls nothing out any more. It may be orphaning stale Pods, and would look fresh without them.
+		c.slots.release(key)
+		return ctrl.Result{}, nil
+	}
 	present, err := c.requestOf(ctx, target)
 	if err != nil {
 		return ctrl.Result{}, err

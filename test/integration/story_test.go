@@ -141,6 +141,7 @@ func revisions(ctx context.Context, w client.Object) int {
 func restarted(ctx context.Context, times int, workloads ...client.Object) {
 	GinkgoHelper()
 	for _, w := range workloads {
+		Expect(k8s.Get(ctx, client.ObjectKeyFromObject(w), w)).To(Succeed()) // Revisions name their owner by its UID.
 		// A request may still show the success of the previous restart, so the new revision may be yet to come.
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(BeNumerically(">", times), w.GetName())
 		rolledOut(ctx, w)

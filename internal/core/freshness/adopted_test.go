@@ -60,3 +60,17 @@ func TestARevisionThatIsYoungerThanItsPodsProvesNothing(t *testing.T) {
 		})
 	}
 }
+
+func TestTheOrderOfWritesProvesNothingAboutAnAdoptedRevision(t *testing.T) {
+	second := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	changes := freshness.Changes{{Name: "db"}: second.Add(800 * time.Millisecond)}
+	for created, want := range map[time.Time]freshness.Outcome{second: freshness.Fresh, second.Add(time.Second): freshness.NeedsPods} {
+		evidence := freshness.Evidence{
+			CreatedAt: created, Rollout: rollout.State{Complete: true}, Preceding: changes,
+			Revision: &rollout.Revision{CreatedAt: second}, RevisionRead: true,
+		}
+		if got := freshness.Judge(changes, evidence).Outcome; got != want {
+			t.Errorf("workload created at %s: outcome %d, want %d", created, got, want)
+		}
+	}
+}

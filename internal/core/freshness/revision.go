@@ -23,7 +23,9 @@ func (e Evidence) hasRevised(source deps.Source, at time.Time) bool {
 		return false
 	}
 	sameSecond := at.Before(e.Revision.CreatedAt.Add(time.Second))
-	return !at.After(e.revisionBound()) || sameSecond && at.Equal(e.Preceding[source])
+	// A recreated workload adopts its revision, so the write of its template says nothing about the age of the Pods.
+	adopted := e.Revision.CreatedAt.Before(e.CreatedAt)
+	return !at.After(e.revisionBound()) || sameSecond && !adopted && at.Equal(e.Preceding[source])
 }
 
 func (e Evidence) hasNotRevised(source deps.Source, at time.Time) bool {
