@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -159,6 +160,22 @@ func TestAFloodOfMetadataCostsAboutAReadASecond(t *testing.T) {
 			pass(result.RequeueAfter)
 			if s.must(err, s.observe(db)); s.Ledger.Get(db).ResourceVersion != get(s, "db", &corev1.Secret{}).ResourceVersion {
 				t.Errorf("%s: the last version was never read", manager)
+			}
+		})
+	}
+}
+
+func TestConsumersAreQueuedLaterWhileManySourcesWait(t *testing.T) {
+	for backlog, want := range map[int]time.Duration{0: 0, 100: time.Second, 5000: 3 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newShop(t, 0, "web")
+			sources, workloads, began := queueOf(s, s.Changes), queueOf(s, s.Restarts), time.Now()
+			for i := range backlog {
+				sources.Add(secretKey(strconv.Itoa(i)))
+			}
+			s.must(s.observe(db))
+			if workloads.Get(); time.Since(began) != want {
+				t.Errorf("behind %d sources the consumer is queued after %s, want %s", backlog, time.Since(began), want)
 			}
 		})
 	}

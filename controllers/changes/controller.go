@@ -32,6 +32,10 @@ import (
 // fanOut is how many requests one change creates at the same time.
 const fanOut = 16
 
+// Consumers are queued later while many sources wait to be recorded. Their rollouts would slow down the API server, and with it the
+// last restarts of a burst (docs/performance.md). The longest delay fits into the default quiet period.
+const delayPerSource, longestDelay = 10 * time.Millisecond, 3 * time.Second
+
 // Config is what the controller works with.
 type Config struct {
 	Scopes   *facts.Scopes
@@ -193,12 +197,12 @@ func (c *Controller) read(
 func (c *Controller) deliver(
 	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, record *observation.Record, consumers []facts.Consumer,
 ) error {
-	errs := make([]error, len(consumers))
+	errs, delay := make([]error, len(consumers)), min(time.Duration(c.Backlog())*delayPerSource, longestDelay)
 	workqueue.ParallelizeUntil(ctx, min(fanOut, c.Workers), len(consumers), func(i int) {
 		target := consumers[i].Workload
 		reference, _ := target.Reference(key.Source)
 		if changedAt, _ := facts.ChangeFor(consumers[i].Scope, reference, metadata, record); changedAt.Equal(record.ChangedAt) {
-			errs[i] = c.Restarts.Ensure(ctx, target)
+			errs[i] = c.Restarts.Ensure(ctx, target, delay)
 		} else {
 			c.Restarts.Wake(target.Key) // It reads other keys. An earlier change of those may still be undelivered.
 		}

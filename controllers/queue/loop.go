@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"github.com/go-logr/logr"
 	"k8s.io/client-go/util/workqueue"
@@ -66,10 +67,21 @@ func (w *Waker[K]) Start(_ context.Context, queue Queue[K]) error {
 }
 
 // Wake queues the keys. It does nothing before Start, since a controller begins by looking at every key.
-func (w *Waker[K]) Wake(keys ...K) {
+func (w *Waker[K]) Wake(keys ...K) { w.WakeAfter(0, keys...) }
+
+// WakeAfter is Wake after a delay.
+func (w *Waker[K]) WakeAfter(delay time.Duration, keys ...K) {
 	if queue := w.queue.Load(); queue != nil {
 		for _, key := range keys {
-			(*queue).Add(key)
+			(*queue).AddAfter(key, delay)
 		}
 	}
+}
+
+// Backlog counts the keys that wait for a worker.
+func (w *Waker[K]) Backlog() int {
+	if queue := w.queue.Load(); queue != nil {
+		return (*queue).Len()
+	}
+	return 0
 }

@@ -135,7 +135,7 @@ func (p *pass) requestIfStale(ctx context.Context) error {
 				return err
 			}
 		case stale:
-			return p.Ensure(ctx, g.Workload)
+			return p.Ensure(ctx, g.Workload, 0)
 		default:
 			g.NoteFresh()
 			return nil

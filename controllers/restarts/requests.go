@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,9 +22,9 @@ import (
 // concurrentCreations is how many workloads can get their request at the same time.
 const concurrentCreations = 64
 
-// Ensure gives a workload its request, or queues the workload if the request exists. An existing request needs no write: the ledger
-// holds the change, and every new leader looks at all workloads.
-func (c *Controller) Ensure(ctx context.Context, target *workload.Workload) (err error) {
+// Ensure gives a workload its request. If the request exists, it queues the workload after the delay. That needs no write: the
+// ledger holds the change, and every new leader looks at all workloads.
+func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, delay time.Duration) (err error) {
 	c.creating.LockKey(target.Key.String())
 	defer func() { err = errors.Join(err, c.creating.UnlockKey(target.Key.String())) }()
 	present, err := c.requestOf(ctx, target)
@@ -31,7 +32,7 @@ func (c *Controller) Ensure(ctx context.Context, target *workload.Workload) (err
 		return err
 	}
 	if present != nil {
-		c.Wake(target.Key)
+		c.WakeAfter(delay, target.Key)
 		return nil
 	}
 	name := nameOf(target.Key)
