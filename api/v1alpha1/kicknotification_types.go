@@ -4,11 +4,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// NotificationSecretLabel, with the value "true", lets KickNotifications of the same namespace use a Secret. Without the label, a
+// NotificationSecretLabel with the value "true" lets KickNotifications of the same namespace use a Secret. Without the label, a
 // user who may write notifications but not read Secrets could make KICK read any Secret.
 const NotificationSecretLabel = "kick.dev/notification"
 
-// NotificationRecordPrefix, followed by the name of a KickNotification, is an annotation of a KickRequest. The annotation records
+// NotificationRecordPrefix followed by the name of a KickNotification is an annotation of a KickRequest. The annotation records
 // the messages that KICK has sent about the request.
 const NotificationRecordPrefix = "notification.kick.dev/"
 

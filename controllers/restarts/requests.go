@@ -72,7 +72,7 @@ func (c *Controller) latest(ctx context.Context, key workload.Key) (*v1alpha1.Ki
 	switch err := c.Client.Get(ctx, nameOf(key), cached); {
 	case client.IgnoreNotFound(err) != nil:
 		return nil, fmt.Errorf("get the request of workload %s: %w", key, err)
-	case err != nil || written != nil && newer(written, cached):
+	case apierrors.IsNotFound(err) || written != nil && newer(written, cached):
 		return written, nil
 	default:
 		c.sawRequest(cached, false) // The watch may have been quicker than the answer to the write.
