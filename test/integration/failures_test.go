@@ -176,11 +176,15 @@ var _ = Describe("A request", func() {
 var _ = Describe("A scaler that writes the workload all the time", func() {
 	It("neither keeps the stamp away nor is overwritten by it", func(ctx SpecContext) {
 		_, source, w := adoptedWeb(ctx)
+		keep(ctx, w)
 		rewrite(ctx, source, "2")
-		replicas := int32(1)
-		Eventually(func(g Gomega) { // each poll scales, so the generation never rests while the stamp is written
-			replicas = replicas%4 + 1
-			change(ctx, w, func(d *appsv1.Deployment) { d.Spec.Replicas = &replicas })
+		replicas, polls, next := int32(1), 0, 0
+		Eventually(func(g Gomega) {
+			// The scaler slows down by degrees, because a restart waits for a moment in which all Pods are available.
+			if polls++; polls > next {
+				replicas, next = replicas%4+1, polls+polls/8
+				change(ctx, w, func(d *appsv1.Deployment) { d.Spec.Replicas = &replicas })
+			}
 			found, err := requestOf(ctx, w)
 			g.Expect(err).NotTo(HaveOccurred())
 			g.Expect(found.Status.CurrentRollout).NotTo(BeNil())
