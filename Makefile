@@ -18,7 +18,11 @@ TAGS := grpcnotrace
 WITH_CLUSTER := -tags=cluster,$(TAGS)
 # Builds, tests and linters share compiled packages only if they use the same flags. `make lint` runs vet, so tests skip it.
 export CGO_ENABLED := 0
-export GOFLAGS := $(strip $(filter-out -trimpath -vet=% -tags=%,$(GOFLAGS)) -trimpath -vet=off -tags=$(TAGS))
+# The linker strips debug information, so the compiler need not write any.
+SHARED_FLAGS := -trimpath -vet=off -tags=$(TAGS) -gcflags=all=-dwarf=false
+export GOFLAGS := $(strip $(filter-out $(SHARED_FLAGS) -vet=% -tags=%,$(GOFLAGS)) $(SHARED_FLAGS))
+# The compiler is faster when it collects less garbage.
+COMPILE := GOGC=400 go build -v
 # go build -v names each package that it compiles: this makes a line of a hundred.
 COUNTED := 2>&1 | awk '/^[[:alnum:]._~\/-]+$$/ { if (++n % 100 == 0) print n " packages compiled"; fflush(); next } { print }'
 # KICK=0 makes `make up` start the control plane without KICK.
@@ -45,7 +49,7 @@ $(CYCLONEDX): package := github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomo
 $(GOLANGCI_LINT): package := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 $(TOOLS)/%:
 	@echo "Building $* for the first time, which takes up to a few minutes"
-	@cd hack/tools && go build -v -o $@.$$$$ $(package) $(COUNTED) && mv $@.$$$$ $@
+	@cd hack/tools && $(COMPILE) -o $@.$$$$ $(package) $(COUNTED) && mv $@.$$$$ $@
 
 ##@ Build
 
@@ -55,7 +59,7 @@ help: ## Show this list
 	  /^##@ / { printf "\n%s\n", substr($$0, 5) } \
 	  /^[a-z-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-BUILD = go build -v -ldflags "-s -w -X main.version=$(VERSION)"
+BUILD = $(COMPILE) -ldflags "-s -w -X main.version=$(VERSION)"
 
 .PHONY: build
 build: ## Build the manager and the plugin for kubectl: bin/manager, bin/kubectl-kick
@@ -80,7 +84,7 @@ release: $(CYCLONEDX) bin/helm ## Build a release for every platform, into dist/
 .PHONY: bin/helm
 bin/helm:
 	@echo "Building $@"
-	@cd test/testbed/components/companions && go build -v -buildvcs=false -ldflags "-s -w" -o $(abspath $@) helm.sh/helm/v4/cmd/helm $(COUNTED)
+	@cd test/testbed/components/companions && $(COMPILE) -buildvcs=false -ldflags "-s -w" -o $(abspath $@) helm.sh/helm/v4/cmd/helm $(COUNTED)
 
 .PHONY: clean
 clean: down ## Stop the testbed and remove the build output, except the shared cache

@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-// buildFlags make a reproducible binary. The manager uses the same tag, so both share compiled packages.
-var buildFlags = []string{"-trimpath", "-buildvcs=false", "-tags=grpcnotrace"}
+// buildFlags make a reproducible binary. The manager uses the same flags, so both share compiled packages.
+var buildFlags = []string{"-trimpath", "-buildvcs=false", "-tags=grpcnotrace", "-gcflags=all=-dwarf=false"}
 
 // linkFlags apply to every component. A file "ldflags" in the component's folder adds more, such as its version.
 const (
@@ -80,8 +80,8 @@ func copyModuleFolder(ctx context.Context, source string, from moduleFolder, to 
 func goTool(ctx context.Context, folder string, arguments ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "go", arguments...)
 	cmd.Dir = folder
-	// The components are modules of their own, whatever workspace is in use.
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=")
+	// The components are modules of their own, whatever workspace is in use. The compiler is faster with a higher GOGC.
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=", "GOGC=400")
 	return output(cmd)
 }
 
