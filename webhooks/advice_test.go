@@ -51,7 +51,7 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 	}
 	restart := func(quiet, most time.Duration) *v1alpha1.KickPolicy {
 		return web(func(s *v1alpha1.KickPolicySpec) {
-			s.Restart.QuietPeriod, s.Restart.MaxQuiet = &metav1.Duration{Duration: quiet}, &metav1.Duration{Duration: most}
+			s.Restart.QuietPeriod, s.Restart.MaxQuiet = &v1alpha1.Duration{Duration: quiet}, &v1alpha1.Duration{Duration: most}
 		})
 	}
 	workloads := func(workloads ...neighbour) surroundings { return surroundings{workloads: workloads} }

@@ -34,6 +34,32 @@ const (
 	ReasonNoOverlap = "NoOverlap"
 )
 
+// ConditionSelectorsMatch reports whether the selectors of a policy find workloads and sources. Its message lists labels that exist.
+const ConditionSelectorsMatch = "SelectorsMatch"
+
+// Reasons of the condition SelectorsMatch.
+const (
+	// ReasonMatched: the policy selects workloads.
+	ReasonMatched = "Matched"
+	// ReasonNoWorkloads: there is no workload that the policy could select.
+	ReasonNoWorkloads = "NoWorkloads"
+	// ReasonNothingSelected: a selector matches none of the workloads, or none of their sources. Ready shows this reason too.
+	ReasonNothingSelected = "NothingSelected"
+	// ReasonPodLabelsOnly: the policy selects some workloads, and misses others that carry the labels only on their Pods.
+	ReasonPodLabelsOnly = "PodLabelsOnly"
+)
+
+// ConditionScheduleCurrent is False once a window with dates is over.
+const ConditionScheduleCurrent = "ScheduleCurrent"
+
+// Reasons of the condition ScheduleCurrent.
+const (
+	// ReasonNoWindowOver: every window with dates is active or still to come.
+	ReasonNoWindowOver = "NoWindowOver"
+	// ReasonWindowOver: a window with dates has ended; the message names it.
+	ReasonWindowOver = "WindowOver"
+)
+
 // Reasons shared with other controllers that speak this vocabulary.
 const (
 	// ReasonSucceeded: a policy is in force; a request's restart is complete.

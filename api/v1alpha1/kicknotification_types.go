@@ -66,11 +66,8 @@ type KickNotificationSpec struct {
 	//
 	// +optional
 	// +kubebuilder:default="1h"
-	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(h|m|s))+$`
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1m')",message="waitingThreshold must be at least 1m"
-	WaitingThreshold *metav1.Duration `json:"waitingThreshold,omitempty"`
+	// +kubebuilder:validation:XValidation:rule="!self.matches('^ *(?i:0+ *[a-z]*|0[.][0-9]+ *m[a-z]*|[0-5]?[0-9]([.][0-9]+)? *s[a-z]*|[0-9]{1,4} *ms) *$')",message="waitingThreshold must be at least 1m"
+	WaitingThreshold *Duration `json:"waitingThreshold,omitempty"`
 
 	// format of the messages: JSON, CloudEvents or Slack.
 	//

@@ -111,11 +111,7 @@ type Restart struct {
 	//
 	// +optional
 	// +kubebuilder:default="5s"
-	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(h|m|s))+$`
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s')",message="must be a duration such as 90s"
-	QuietPeriod *metav1.Duration `json:"quietPeriod,omitempty"`
+	QuietPeriod *Duration `json:"quietPeriod,omitempty"`
 
 	// maxQuiet caps the wait for a quiet period. It counts from the first change.
 	//
@@ -123,11 +119,7 @@ type Restart struct {
 	//
 	// +optional
 	// +kubebuilder:default="60s"
-	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(h|m|s))+$`
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s')",message="must be a duration such as 90s"
-	MaxQuiet *metav1.Duration `json:"maxQuiet,omitempty"`
+	MaxQuiet *Duration `json:"maxQuiet,omitempty"`
 
 	// minInterval is the shortest time between two restarts of one workload. It doubles, up to an hour, each time
 	// its sources change again before it has passed, and goes back to its first value after an hour without a change.
@@ -137,11 +129,7 @@ type Restart struct {
 	//
 	// +optional
 	// +kubebuilder:default="30s"
-	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(h|m|s))+$`
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s')",message="must be a duration such as 90s"
-	MinInterval *metav1.Duration `json:"minInterval,omitempty"`
+	MinInterval *Duration `json:"minInterval,omitempty"`
 
 	// maxConcurrent is how many workloads of the policy may restart at the same time. A restart counts from its stamp until its
 	// last old Pod is gone. By default only the limit of the whole cluster applies (--max-concurrent-restarts).
@@ -161,74 +149,8 @@ type Restart struct {
 	//
 	// +optional
 	// +kubebuilder:default="15m"
-	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(h|m|s))+$`
-	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s')",message="must be positive, such as 15m"
-	RolloutDeadline *metav1.Duration `json:"rolloutDeadline,omitempty"`
-}
-
-// Schedule is a set of time windows.
-type Schedule struct {
-	// windows permit or forbid restarts while they are active. As soon as one Allow window is listed, restarts may run
-	// only while an Allow window is active; with Deny windows alone they may run at any other time. A Deny window
-	// always wins.
-	//
-	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=32
-	Windows []Window `json:"windows,omitempty"`
-}
-
-// WindowKind says what a window does while it is active.
-//
-// +kubebuilder:validation:Enum=Allow;Deny
-type WindowKind string
-
-// The kinds of windows.
-const (
-	// WindowAllow permits restarts.
-	WindowAllow WindowKind = "Allow"
-	// WindowDeny forbids restarts.
-	WindowDeny WindowKind = "Deny"
-)
-
-// Window is a recurring span of time.
-type Window struct {
-	// kind says whether the window permits restarts (Allow) or forbids them (Deny).
-	//
-	// +required
-	Kind WindowKind `json:"kind"`
-
-	// cron says when the window begins, in the five fields of cron: minute, hour, day of month, month, day of week. If
-	// both days are restricted, either may match. Days of the week are 0 (Sunday) to 6.
-	//
-	// Example: 0 2 * * 1-5
-	//
-	// +required
-	// +kubebuilder:validation:MinLength=1
-	// +kubebuilder:validation:MaxLength=256
-	Cron string `json:"cron"`
-
-	// duration is how long the window lasts, in elapsed time, with the units h, m and s. It may be longer than a day.
-	//
-	// Example: 2h30m
-	//
-	// +required
-	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(h|m|s))+$`
-	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s')",message="must be positive, such as 2h"
-	Duration string `json:"duration"`
-
-	// timeZone is the IANA time zone of cron. The default is UTC, whatever zone KICK runs in. If the clocks skip a start, the window
-	// begins at the end of the gap. If the clocks repeat a start, the window begins twice.
-	//
-	// Example: Europe/Berlin
-	//
-	// +optional
-	// +kubebuilder:default=UTC
-	// +kubebuilder:validation:MaxLength=64
-	TimeZone string `json:"timeZone,omitempty"`
+	// +kubebuilder:validation:XValidation:rule="!self.matches('^[^1-9]*0[^1-9]*$')",message="must be positive, such as 15m"
+	RolloutDeadline *Duration `json:"rolloutDeadline,omitempty"`
 }
 
 // Discovery selects workloads and sources by their labels, within the policy's namespace.
@@ -298,7 +220,8 @@ type KickPolicyStatus struct {
 	// +kubebuilder:validation:MaxItems=3
 	NextOpenings []Opening `json:"nextOpenings,omitempty"`
 
-	// conditions always holds Ready, Reconciling, Stalled and ScopeExclusive.
+	// conditions always holds Ready, Reconciling, Stalled, ScopeExclusive and SelectorsMatch. A policy that has a window with dates
+	// also has ScheduleCurrent.
 	//
 	// +optional
 	// +listType=map

@@ -93,7 +93,7 @@ func (d *delivery) threshold() time.Duration {
 	if d.notification.Spec.WaitingThreshold == nil {
 		return defaultThreshold
 	}
-	return d.notification.Spec.WaitingThreshold.Duration
+	return max(d.notification.Spec.WaitingThreshold.Duration, time.Minute) // The CRD cannot add up "20s 20s".
 }
 
 // deliver sends the next message, if the receiver is free, and keeps the others.

@@ -187,7 +187,7 @@ func TestAnotherThresholdRepeatsNoMessage(t *testing.T) {
 				}
 				notification.Generation++
 				notification.Spec.Events = []v1alpha1.NotificationEvent{v1alpha1.NotifyWaitingTooLong}
-				notification.Spec.WaitingThreshold = &metav1.Duration{Duration: threshold}
+				notification.Spec.WaitingThreshold = &v1alpha1.Duration{Duration: threshold}
 				if err := s.client.Update(t.Context(), notification); err != nil {
 					t.Fatal(err)
 				}

@@ -14,7 +14,7 @@ import (
 // A Secret changed at noon, ten seconds before now. The workload was restarted a minute before that.
 func TestWhenAWaitEnds(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-	length := func(d time.Duration) *metav1.Duration { return &metav1.Duration{Duration: d} }
+	length := func(d time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: d} }
 	for name, tc := range map[string]struct {
 		reason  string
 		restart v1alpha1.Restart

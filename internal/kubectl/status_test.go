@@ -127,7 +127,7 @@ func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
 func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 	const many = 200
 	quiet := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
-	quiet.Spec.Restart.QuietPeriod = &metav1.Duration{Duration: time.Minute}
+	quiet.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: time.Minute}
 	quiet.Spec.Restart.MaxQuiet = quiet.Spec.Restart.QuietPeriod
 	objects, changed := []client.Object{quiet}, metav1.NewMicroTime(time.Unix(0, 0))
 	for i := range many {

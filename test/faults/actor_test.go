@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -70,7 +69,7 @@ func newActors(t *testing.T, seed uint64) []*actor {
 		}
 		policy := everything(a.namespace)
 		if i%2 == 1 {
-			policy.Spec.Restart.QuietPeriod = &metav1.Duration{Duration: 3 * time.Second}
+			policy.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: 3 * time.Second}
 		}
 		must(t, create(t.Context(), policy))
 	}

@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
@@ -251,7 +249,7 @@ func TestNoStampPassesAClosedGate(t *testing.T) {
 			s.c.remove(mail)
 		},
 		"quiet period": policy(func(p *v1alpha1.KickPolicySpec) {
-			day := &metav1.Duration{Duration: 24 * time.Hour}
+			day := &v1alpha1.Duration{Duration: 24 * time.Hour}
 			p.Restart = v1alpha1.Restart{QuietPeriod: day, MaxQuiet: day}
 		}),
 	}

@@ -139,8 +139,8 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 	p.Schedule.Windows = rapid.SampledFrom([][]v1alpha1.Window{
 		nil, nil, nil, {allowFour}, {denyFive}, {allowFour, denyFive}, {unreadable},
 	}).Draw(t, "windows")
-	seconds := func(label string, choices ...int) *metav1.Duration {
-		return &metav1.Duration{Duration: time.Duration(rapid.SampledFrom(choices).Draw(t, label)) * time.Second}
+	seconds := func(label string, choices ...int) *v1alpha1.Duration {
+		return &v1alpha1.Duration{Duration: time.Duration(rapid.SampledFrom(choices).Draw(t, label)) * time.Second}
 	}
 	p.Restart = v1alpha1.Restart{
 		QuietPeriod: seconds("quiet", 0, 0, 5, 90), MaxQuiet: seconds("max quiet", 60, 20, 300),

@@ -95,7 +95,7 @@ func (r rules) byKey(labels map[string]string) bool {
 	})
 }
 
-func (r rules) longest(of func(v1alpha1.Restart) *metav1.Duration) time.Duration {
+func (r rules) longest(of func(v1alpha1.Restart) *v1alpha1.Duration) time.Duration {
 	var longest time.Duration
 	for _, p := range r {
 		if d := of(p.Spec.Restart); d != nil {
@@ -106,7 +106,7 @@ func (r rules) longest(of func(v1alpha1.Restart) *metav1.Duration) time.Duration
 }
 
 func (r rules) deadline() time.Duration {
-	if d := r.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.RolloutDeadline }); d > 0 {
+	if d := r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.RolloutDeadline }); d > 0 {
 		return d
 	}
 	return 15 * time.Minute

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -158,7 +157,7 @@ const clockDifference = time.Minute
 // restrained checks quiet period and minimum interval.
 func (j *judge) restrained(d *decision) {
 	still := d.w.spec.id.stamp == d.w.kicks.value && d.w.kicks.by == d.m
-	interval := d.rules.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.MinInterval })
+	interval := d.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
 	last := d.w.kicks.at
 	if d.w.kicks.request != d.Request.UID {
 		last, _ = time.Parse(time.RFC3339Nano, d.w.kicks.value) // All that is left of a restart whose request was deleted.
@@ -174,8 +173,8 @@ func (j *judge) restrained(d *decision) {
 	if at, err := time.Parse(time.RFC3339Nano, d.Step.Stamp); err == nil && at.After(decidedAt) {
 		decidedAt = at
 	}
-	quiet := d.rules.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.QuietPeriod })
-	most := d.rules.longest(func(r v1alpha1.Restart) *metav1.Duration { return r.MaxQuiet })
+	quiet := d.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
+	most := d.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MaxQuiet })
 	open := request.Uncovered(&d.Request.Status, d.Facts.Changes)
 	ruledAt := instant.Latest(j.c.ruledAt, d.m.heard["KickPolicy"])
 	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 && !ruledAt.Before(record.StartedAt.Add(-tolerance)) {

@@ -93,7 +93,7 @@ var _ = Describe("The API", func() {
 			v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "25h"},
 			v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "0 0 * * *", Duration: "24h"},
 		)
-		policy.Spec.Restart.QuietPeriod = &metav1.Duration{Duration: 10 * time.Minute}
+		policy.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: 10 * time.Minute}
 		Eventually(func(g Gomega) { // the caches of all replicas show the workload and the other policy
 			warned.texts = nil
 			g.Expect(clientOf(config).Create(ctx, policy.DeepCopy(), client.DryRunAll)).To(Succeed())

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -25,7 +24,7 @@ type amendment struct {
 
 const shortDeadline = "a short deadline"
 
-func lasts(length time.Duration) *metav1.Duration { return &metav1.Duration{Duration: length} }
+func lasts(length time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: length} }
 
 // amendments are far from every instant at which they would begin to mean something else.
 func (d draw) amendments() []amendment {

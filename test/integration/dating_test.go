@@ -110,7 +110,7 @@ var _ = Describe("A change, however the API server dates it", func() {
 		}
 		// KICK holds still until the native rollouts have begun.
 		policy := everything(namespace)
-		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Restart.QuietPeriod = &metav1.Duration{Duration: quiet} })
+		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: quiet} })
 		Eventually(func() bool {
 			refresh(ctx, policy)
 			return policy.Status.ObservedGeneration == policy.Generation

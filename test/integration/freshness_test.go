@@ -10,7 +10,6 @@ import (
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -229,7 +228,9 @@ var _ = Describe("A deploy that brings a new Secret with it", func() {
 		}
 		adopted(ctx, namespace, workloads...)
 		gentle := everything(namespace)
-		change(ctx, gentle, func(p *v1alpha1.KickPolicy) { p.Spec.Restart.QuietPeriod = &metav1.Duration{Duration: 5 * time.Second} })
+		change(ctx, gentle, func(p *v1alpha1.KickPolicy) {
+			p.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: 5 * time.Second}
+		})
 		for i, w := range workloads {
 			rewrite(ctx, sources[i], "2")
 			change(ctx, w.(*appsv1.Deployment), func(w *appsv1.Deployment) { w.Spec.Template.Labels["release"] = "2" })

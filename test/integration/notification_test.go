@@ -244,13 +244,15 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 	It("is refused with the field that is at fault", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		for want, edit := range map[string]func(*v1alpha1.KickNotification){
-			"spec.events: Invalid value: 0":        func(n *v1alpha1.KickNotification) { n.Spec.Events = []v1alpha1.NotificationEvent{} },
-			"spec.events[0]: Unsupported value":    func(n *v1alpha1.KickNotification) { n.Spec.Events[0] = "Started" },
-			"spec.events[1]: Duplicate value":      func(n *v1alpha1.KickNotification) { n.Spec.Events[1] = n.Spec.Events[0] },
-			"waitingThreshold must be at least 1m": func(n *v1alpha1.KickNotification) { n.Spec.WaitingThreshold = &metav1.Duration{Duration: time.Second} },
-			"spec.format: Unsupported value":       func(n *v1alpha1.KickNotification) { n.Spec.Format = "XML" },
-			"spec.secretRef.name":                  func(n *v1alpha1.KickNotification) { n.Spec.SecretRef.Name = "" },
-			"metadata.name must have at most 63":   func(n *v1alpha1.KickNotification) { n.Name = longName(64) },
+			"spec.events: Invalid value: 0":     func(n *v1alpha1.KickNotification) { n.Spec.Events = []v1alpha1.NotificationEvent{} },
+			"spec.events[0]: Unsupported value": func(n *v1alpha1.KickNotification) { n.Spec.Events[0] = "Started" },
+			"spec.events[1]: Duplicate value":   func(n *v1alpha1.KickNotification) { n.Spec.Events[1] = n.Spec.Events[0] },
+			"waitingThreshold must be at least 1m": func(n *v1alpha1.KickNotification) {
+				n.Spec.WaitingThreshold = &v1alpha1.Duration{Duration: time.Second}
+			},
+			"spec.format: Unsupported value":     func(n *v1alpha1.KickNotification) { n.Spec.Format = "XML" },
+			"spec.secretRef.name":                func(n *v1alpha1.KickNotification) { n.Spec.SecretRef.Name = "" },
+			"metadata.name must have at most 63": func(n *v1alpha1.KickNotification) { n.Name = longName(64) },
 		} {
 			n := notification(namespace, "ops")
 			edit(n)

@@ -11,7 +11,6 @@ import (
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -62,7 +61,7 @@ func pluginSituations(namespace string) map[string]*pluginSituation {
 		"free":      {unasked: true, action: explain.ActionNothing},
 	}
 	all["gathering"].edit = func(s *v1alpha1.KickPolicySpec) {
-		s.Restart.QuietPeriod, s.Restart.MaxQuiet = &metav1.Duration{Duration: time.Hour}, &metav1.Duration{Duration: 2 * time.Hour}
+		s.Restart.QuietPeriod, s.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Hour}, &v1alpha1.Duration{Duration: 2 * time.Hour}
 	}
 	all["missing"].workload = deployment(namespace, "missing", envFromSecret("missing"), envFromSecret("missing-too"))
 	for name, situation := range all {

@@ -8,7 +8,6 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -85,7 +84,7 @@ var _ = Describe("kubectl kick wait", func() {
 		By("failing with the restart")
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
 			p.Spec.Schedule = v1alpha1.Schedule{}
-			p.Spec.Restart.RolloutDeadline = &metav1.Duration{Duration: 10 * time.Second}
+			p.Spec.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 10 * time.Second}
 		})
 		broken, ill := secret(namespace, "ill", "1"), deployment(namespace, "ill", envFromSecret("ill"), unready)
 		create(ctx, broken, ill)

@@ -140,7 +140,7 @@ var _ = Describe("A dry run", func() {
 		create(ctx, source, w)
 		rolledOut(ctx, w)
 		plan := policyWith(namespace, func(s *v1alpha1.KickPolicySpec) {
-			s.DryRun, s.Restart.QuietPeriod = true, &metav1.Duration{Duration: time.Second}
+			s.DryRun, s.Restart.QuietPeriod = true, &v1alpha1.Duration{Duration: time.Second}
 		})
 		create(ctx, plan)
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
@@ -168,7 +168,9 @@ var _ = Describe("A source that is fought over", func() {
 		source, w := secret(namespace, "db", "0"), deployment(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
 		rolledOut(ctx, w)
-		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) { s.Restart.MinInterval = &metav1.Duration{Duration: 2 * time.Second} }))
+		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) {
+			s.Restart.MinInterval = &v1alpha1.Duration{Duration: 2 * time.Second}
+		}))
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
 
 		fight, stop := context.WithCancel(ctx)
@@ -240,7 +242,7 @@ var _ = Describe("A person who asks for a restart", func() {
 		source, w, other := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db")), deployment(namespace, "other", envFromSecret("db"))
 		create(ctx, source, w, other)
 		rolledOut(ctx, w, other)
-		plan := policyWith(namespace, func(s *v1alpha1.KickPolicySpec) { s.Restart.MinInterval = &metav1.Duration{Duration: time.Hour} })
+		plan := policyWith(namespace, func(s *v1alpha1.KickPolicySpec) { s.Restart.MinInterval = &v1alpha1.Duration{Duration: time.Hour} })
 		create(ctx, plan)
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, w, other)
 		ask(ctx, w, false)
@@ -296,7 +298,7 @@ var _ = Describe("A rollout that does not end", func() {
 		create(ctx, source, w)
 		rolledOut(ctx, w)
 		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) {
-			s.Restart.RolloutDeadline = &metav1.Duration{Duration: 10 * time.Second}
+			s.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 10 * time.Second}
 		}))
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		change(ctx, w, func(s *appsv1.StatefulSet) { s.Spec.Template.Labels["testbed.kick.dev/never-ready"] = "true" })

@@ -26,7 +26,7 @@ import (
 // impatient is the policy everything, for rollouts that are known to get stuck.
 func impatient(namespace string) *v1alpha1.KickPolicy {
 	p := everything(namespace)
-	p.Spec.Restart.RolloutDeadline = &metav1.Duration{Duration: 15 * time.Second}
+	p.Spec.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 15 * time.Second}
 	return p
 }
 
@@ -163,7 +163,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		create(ctx, slow, quick, large, next)
 		rolledOut(ctx, large, next)
 		p := everything(namespace)
-		p.Spec.Restart.RolloutDeadline = &metav1.Duration{Duration: 20 * time.Second}
+		p.Spec.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 20 * time.Second}
 		p.Spec.Restart.MaxConcurrent = ptr.To[int32](1)
 		create(ctx, p)
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, large, next)
@@ -202,7 +202,7 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 			rolledOut(ctx, w)
 		}
 		p := impatient(namespace)
-		p.Spec.Restart.QuietPeriod = &metav1.Duration{Duration: 4 * time.Second}
+		p.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: 4 * time.Second}
 		create(ctx, p)
 		for _, w := range deploys {
 			reached(ctx, v1alpha1.PhaseNoLongerRequired, w)

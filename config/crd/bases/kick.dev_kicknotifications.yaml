@@ -105,11 +105,15 @@ spec:
 
                   Example: 30m
                 maxLength: 32
-                pattern: ^([0-9]+(\.[0-9]+)?(h|m|s))+$
                 type: string
                 x-kubernetes-validations:
                 - message: waitingThreshold must be at least 1m
-                  rule: duration(self) >= duration('1m')
+                  rule: '!self.matches(''^ *(?i:0+ *[a-z]*|0[.][0-9]+ *m[a-z]*|[0-5]?[0-9]([.][0-9]+)?
+                    *s[a-z]*|[0-9]{1,4} *ms) *$'')'
+                - message: write numbers with the units w, d, h, m or s, such as 90s,
+                    2h 30m or 1d
+                  rule: self.matches('^ *(0|([0-9]+([.][0-9]+)? *(ms?|(?i:[wdhs]|(week|day|hour|hr|minute|min|second|sec)s?))
+                    *)+)$')
             required:
             - events
             - secretRef

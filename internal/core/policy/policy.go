@@ -86,8 +86,8 @@ func (p *Policy) setLimits(restart *v1alpha1.Restart) {
 }
 
 // length reads a duration that the API server defaults; absent means none.
-func length(duration *metav1.Duration) time.Duration {
-	return ptr.Deref(duration, metav1.Duration{}).Duration
+func length(duration *v1alpha1.Duration) time.Duration {
+	return ptr.Deref(duration, v1alpha1.Duration{}).Duration
 }
 
 func parseSelector(selector *metav1.LabelSelector, path *field.Path) (labels.Selector, field.ErrorList) {

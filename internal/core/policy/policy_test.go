@@ -201,8 +201,8 @@ func TestAScopeIsAsRestrainedAsItsStrictestPolicy(t *testing.T) {
 	restraint := func(quiet, interval, deadline time.Duration) func(*v1alpha1.KickPolicy) {
 		return func(p *v1alpha1.KickPolicy) {
 			p.Spec.Restart = v1alpha1.Restart{
-				QuietPeriod: &metav1.Duration{Duration: quiet}, MinInterval: &metav1.Duration{Duration: interval},
-				RolloutDeadline: &metav1.Duration{Duration: deadline},
+				QuietPeriod: &v1alpha1.Duration{Duration: quiet}, MinInterval: &v1alpha1.Duration{Duration: interval},
+				RolloutDeadline: &v1alpha1.Duration{Duration: deadline},
 			}
 		}
 	}

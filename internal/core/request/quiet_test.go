@@ -4,8 +4,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -13,7 +11,7 @@ import (
 
 func quietly() v1alpha1.Restart {
 	return v1alpha1.Restart{
-		QuietPeriod: &metav1.Duration{Duration: 5 * time.Second}, MaxQuiet: &metav1.Duration{Duration: time.Minute},
+		QuietPeriod: &v1alpha1.Duration{Duration: 5 * time.Second}, MaxQuiet: &v1alpha1.Duration{Duration: time.Minute},
 	}
 }
 

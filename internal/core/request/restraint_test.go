@@ -24,7 +24,7 @@ func (w *world) manageBy(spec v1alpha1.KickPolicySpec) {
 	w.facts.Scope = policy.ScopeOf([]policy.Policy{parsed}, labels.Set{})
 }
 
-func lasting(d time.Duration) *metav1.Duration { return &metav1.Duration{Duration: d} }
+func lasting(d time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: d} }
 
 // frozen is a policy whose windows are closed all day.
 func frozen() v1alpha1.KickPolicySpec {

@@ -21,12 +21,12 @@ func (w Window) describe(text *strings.Builder, from time.Time) {
 	to := from.Add(day)
 	before := from.Add(-w.duration)
 	zone := spanAt(before, w.zone)
-	switch start := w.nextStart(to.Add(-w.duration)); {
-	case w.duration >= day && !start.IsZero() && !start.After(from):
+	switch {
+	case w.coversDay(from):
 		text.WriteString("all day;")
 	case !w.activeAt(from) && !w.beginsBefore(from, to):
 		text.WriteString("not at all;")
-	case w.duration > longest || !zone.endless() && zone.end.Before(to):
+	case w.once != nil || w.duration > longest || !zone.endless() && zone.end.Before(to):
 		text.WriteString(strconv.FormatInt(from.Unix(), 10) + ";") // This day matches no other.
 	default:
 		text.WriteString(zone.offset.String())
@@ -35,6 +35,15 @@ func (w Window) describe(text *strings.Builder, from time.Time) {
 		}
 		text.WriteByte(';')
 	}
+}
+
+// coversDay reports whether one occurrence of the window lasts for all of the 24 hours after from.
+func (w Window) coversDay(from time.Time) bool {
+	if w.once != nil {
+		return w.activeAt(from) && w.activeAt(from.Add(day))
+	}
+	start := w.nextStart(from.Add(day - w.duration))
+	return w.duration >= day && !start.IsZero() && !start.After(from)
 }
 
 // beginsBefore reports whether the window begins after an instant and before another.

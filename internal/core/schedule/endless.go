@@ -10,7 +10,7 @@ const checkedStarts = 500
 func (s Schedule) Endless(from time.Time) []int {
 	var endless []int
 	for i, w := range s.windows {
-		if w.endless(from) {
+		if w.once == nil && w.endless(from) {
 			endless = append(endless, i)
 		}
 	}

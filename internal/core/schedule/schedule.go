@@ -30,6 +30,7 @@ func Parse(windows []v1alpha1.Window, path *field.Path) (Schedule, field.ErrorLi
 	)
 	for i, window := range windows {
 		parsed, found := parseWindow(window, path.Index(i))
+		parsed.index = i
 		schedule.allowing = schedule.allowing || window.Kind == v1alpha1.WindowAllow
 		switch {
 		case len(found) > 0:

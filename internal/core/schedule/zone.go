@@ -1,6 +1,10 @@
 package schedule
 
-import "time"
+import (
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/instant"
+)
 
 // span is a stretch of time in which the clocks of a zone are not changed.
 type span struct {
@@ -29,3 +33,14 @@ func (s span) wall(at time.Time) time.Time { return at.UTC().Add(s.offset) }
 
 // instant is when the clocks show a wall-clock time.
 func (s span) instant(wall time.Time) time.Time { return wall.Add(-s.offset) }
+
+// Reached returns the first instant at which the clocks of a zone show a wall-clock time, given in UTC, or have skipped it.
+func Reached(wall time.Time, zone *time.Location) time.Time {
+	for at := wall.Add(-day); ; {
+		now := spanAt(at, zone)
+		if found := now.instant(wall); now.endless() || found.Before(now.end) {
+			return instant.Latest(found, at).In(zone)
+		}
+		at = now.end
+	}
+}

@@ -88,7 +88,7 @@ func nights() v1alpha1.KickPolicySpec {
 }
 
 func gentle() v1alpha1.KickPolicySpec {
-	length := func(d time.Duration) *metav1.Duration { return &metav1.Duration{Duration: d} }
+	length := func(d time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: d} }
 	return v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{
 		QuietPeriod: length(30 * time.Minute), MaxQuiet: length(time.Hour), MinInterval: length(time.Minute),
 	}}

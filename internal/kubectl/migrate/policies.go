@@ -76,8 +76,8 @@ func (t terms) policy(namespace string) *v1alpha1.KickPolicy {
 	if t.pause > 0 {
 		object.Name += "-" + t.mark()
 		// The wait ends one pause after the first change, whatever comes in between.
-		object.Spec.Restart.QuietPeriod = &metav1.Duration{Duration: t.pause}
-		object.Spec.Restart.MaxQuiet = &metav1.Duration{Duration: t.pause}
+		object.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: t.pause}
+		object.Spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: t.pause}
 	}
 	if selector, err := labels.Parse(t.sources); err == nil {
 		object.Spec.Discovery.DependencySelector, _ = labelSelector(selector)

@@ -261,11 +261,12 @@ spec:
 
                       Example: 5m
                     maxLength: 32
-                    pattern: ^([0-9]+(\.[0-9]+)?(h|m|s))+$
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s
-                      rule: duration(self) >= duration('0s')
+                    - message: write numbers with the units w, d, h, m or s, such
+                        as 90s, 2h 30m or 1d
+                      rule: self.matches('^ *(0|([0-9]+([.][0-9]+)? *(ms?|(?i:[wdhs]|(week|day|hour|hr|minute|min|second|sec)s?))
+                        *)+)$')
                   minInterval:
                     default: 30s
                     description: |-
@@ -275,11 +276,12 @@ spec:
 
                       Example: 2m
                     maxLength: 32
-                    pattern: ^([0-9]+(\.[0-9]+)?(h|m|s))+$
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s
-                      rule: duration(self) >= duration('0s')
+                    - message: write numbers with the units w, d, h, m or s, such
+                        as 90s, 2h 30m or 1d
+                      rule: self.matches('^ *(0|([0-9]+([.][0-9]+)? *(ms?|(?i:[wdhs]|(week|day|hour|hr|minute|min|second|sec)s?))
+                        *)+)$')
                   quietPeriod:
                     default: 5s
                     description: |-
@@ -288,11 +290,12 @@ spec:
 
                       Example: 30s
                     maxLength: 32
-                    pattern: ^([0-9]+(\.[0-9]+)?(h|m|s))+$
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s
-                      rule: duration(self) >= duration('0s')
+                    - message: write numbers with the units w, d, h, m or s, such
+                        as 90s, 2h 30m or 1d
+                      rule: self.matches('^ *(0|([0-9]+([.][0-9]+)? *(ms?|(?i:[wdhs]|(week|day|hour|hr|minute|min|second|sec)s?))
+                        *)+)$')
                   rolloutDeadline:
                     default: 15m
                     description: |-
@@ -302,11 +305,14 @@ spec:
 
                       Example: 1h
                     maxLength: 32
-                    pattern: ^([0-9]+(\.[0-9]+)?(h|m|s))+$
                     type: string
                     x-kubernetes-validations:
                     - message: must be positive, such as 15m
-                      rule: duration(self) > duration('0s')
+                      rule: '!self.matches(''^[^1-9]*0[^1-9]*$'')'
+                    - message: write numbers with the units w, d, h, m or s, such
+                        as 90s, 2h 30m or 1d
+                      rule: self.matches('^ *(0|([0-9]+([.][0-9]+)? *(ms?|(?i:[wdhs]|(week|day|hour|hr|minute|min|second|sec)s?))
+                        *)+)$')
                 type: object
               schedule:
                 description: schedule says when restarts may run. Without windows
@@ -318,12 +324,15 @@ spec:
                       only while an Allow window is active; with Deny windows alone they may run at any other time. A Deny window
                       always wins.
                     items:
-                      description: Window is a recurring span of time.
+                      description: Window is a span of time. With cron and duration
+                        it recurs. With from and until it happens once, as a freeze
+                        does.
                       properties:
                         cron:
                           description: |-
                             cron says when the window begins, in the five fields of cron: minute, hour, day of month, month, day of week. If
-                            both days are restricted, either may match. Days of the week are 0 (Sunday) to 6.
+                            both days are restricted, either may match. Days of the week are names, or 0 to 7, where both 0 and 7 are Sunday. @hourly,
+                            @daily, @weekly, @monthly and @yearly work too.
 
                             Example: 0 2 * * 1-5
                           maxLength: 256
@@ -331,15 +340,28 @@ spec:
                           type: string
                         duration:
                           description: |-
-                            duration is how long the window lasts, in elapsed time, with the units h, m and s. It may be longer than a day.
+                            duration is how long the window lasts, in elapsed time, with the units w, d, h, m and s. A day is 24 hours. It is required with
+                            cron, and may take the place of until.
 
                             Example: 2h30m
                           maxLength: 32
-                          pattern: ^([0-9]+(\.[0-9]+)?(h|m|s))+$
                           type: string
                           x-kubernetes-validations:
+                          - message: write numbers with the units w, d, h, m or s,
+                              such as 90s, 2h 30m or 1d
+                            rule: self.matches('^ *(0|([0-9]+([.][0-9]+)? *(ms?|(?i:[wdhs]|(week|day|hour|hr|minute|min|second|sec)s?))
+                              *)+)$')
                           - message: must be positive, such as 2h
-                            rule: duration(self) > duration('0s')
+                            rule: '!self.matches(''^[^1-9]*0[^1-9]*$'')'
+                        from:
+                          description: |-
+                            from is the first day of a window that happens once, or its start with a time of day, such as "2026-12-20 18:00". A window with
+                            until alone has begun already.
+
+                            Example: "2026-12-20"
+                          maxLength: 64
+                          minLength: 1
+                          type: string
                         kind:
                           description: kind says whether the window permits restarts
                             (Allow) or forbids them (Deny).
@@ -350,17 +372,30 @@ spec:
                         timeZone:
                           default: UTC
                           description: |-
-                            timeZone is the IANA time zone of cron. The default is UTC, whatever zone KICK runs in. If the clocks skip a start, the window
-                            begins at the end of the gap. If the clocks repeat a start, the window begins twice.
+                            timeZone is the IANA time zone of cron, from and until, in any letter case. The default is UTC, whatever zone KICK runs in. If
+                            the clocks skip a start, the window begins at the end of the gap. If the clocks repeat a start of cron, the window begins twice.
 
                             Example: Europe/Berlin
                           maxLength: 64
                           type: string
+                        until:
+                          description: |-
+                            until is the last day of a window that happens once. That whole day is included. With a time of day, such as "2027-01-04 08:00",
+                            the window ends at that time. A window with from alone does not end.
+
+                            Example: "2027-01-04"
+                          maxLength: 64
+                          minLength: 1
+                          type: string
                       required:
-                      - cron
-                      - duration
                       - kind
                       type: object
+                      x-kubernetes-validations:
+                      - message: write cron and duration for a window that recurs,
+                          or from and until for a window that happens once
+                        rule: 'has(self.cron) ? has(self.duration) && !has(self.from)
+                          && !has(self.until) : has(self.until) ? !has(self.duration)
+                          : has(self.from)'
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: atomic
@@ -378,8 +413,9 @@ spec:
             description: status is written by KICK alone.
             properties:
               conditions:
-                description: conditions always holds Ready, Reconciling, Stalled and
-                  ScopeExclusive.
+                description: |-
+                  conditions always holds Ready, Reconciling, Stalled, ScopeExclusive and SelectorsMatch. A policy that has a window with dates
+                  also has ScheduleCurrent.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -1,0 +1,109 @@
+package schedule
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/robfig/cron/v3"
+)
+
+// parser knows the five fields of cron(5). It knows neither the weekday 7 nor full names, so parseCron rewrites these.
+var parser = cron.NewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow)
+
+// cronFields are the fields of an expression, each with the values that it takes.
+var cronFields = []struct {
+	option       cron.ParseOption
+	name, values string
+}{
+	{cron.Minute, "minute", "0 to 59, a list such as 0,30, or a step such as */15"},
+	{cron.Hour, "hour", "0 to 23, or rising ranges such as 9-17 or 22-23,0-4"},
+	{cron.Dom, "day of the month", "1 to 31, or rising ranges such as 1-7 or 28-31,1-2"},
+	{cron.Month, "month", "1 to 12, Jan to Dec, or rising ranges such as Nov-Dec,Jan-Feb"},
+	{cron.Dow, "day of the week", "0 to 7 (both are Sunday), Mon to Sun, or a range such as Mon-Fri"},
+}
+
+const monthField, weekdayField = 3, 4
+
+var descriptors = map[string]string{
+	"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0",
+	"@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
+}
+
+func parseCron(expression string) (cron.Schedule, error) {
+	expression = strings.TrimSpace(expression)
+	expression = cmp.Or(descriptors[strings.ToLower(expression)], expression)
+	fields := strings.Fields(expression)
+	if len(fields) > len(cronFields) {
+		fields = strings.Fields(strings.ReplaceAll(expression, ", ", ","))
+	}
+	switch {
+	case strings.Contains(expression, "TZ="):
+		return nil, errors.New("a time zone does not belong in the expression; write it in the field timeZone")
+	case strings.HasPrefix(expression, "@"):
+		return nil, errors.New(`write @hourly, @daily, @weekly, @monthly, @yearly, or five fields such as "0 */2 * * *" for every two hours`)
+	case len(fields) != len(cronFields):
+		return nil, fmt.Errorf(`has %d fields; write five: minute, hour, day of month, month, day of week, such as "30 2 * * Mon-Fri"`,
+			len(fields))
+	}
+	plain := append(fields[:monthField:monthField], months(fields[monthField]), weekdays(fields[weekdayField]))
+	schedule, err := parser.Parse(strings.Join(plain, " "))
+	if err == nil {
+		return schedule, nil
+	}
+	for i, field := range cronFields { // The parser does not say which field it refuses.
+		if _, err := cron.NewParser(field.option).Parse(plain[i]); err != nil {
+			return nil, fmt.Errorf("the %s cannot be %q; write %s", field.name, fields[i], field.values)
+		}
+	}
+	return nil, err
+}
+
+// numbered replaces each name in a field by its number. A name may be cut after three letters or more.
+func numbered[T interface {
+	~int
+	fmt.Stringer
+}](field string, first, last T) string {
+	return cronName.ReplaceAllStringFunc(strings.ToLower(field), func(written string) string {
+		for value := first; value <= last; value++ {
+			if strings.HasPrefix(strings.ToLower(value.String()), written) {
+				return strconv.Itoa(int(value))
+			}
+		}
+		return written
+	})
+}
+
+var (
+	cronName     = regexp.MustCompile(`\b[a-z]{3,}\b`)
+	weekdayRange = regexp.MustCompile(`^0?([0-7])(?:-0?([0-7])(?:/([1-7]))?)?$`)
+)
+
+func months(field string) string { return numbered(field, time.January, time.December) }
+
+// weekdays rewrites the days of the week as numbers from 0 to 6. It spells ranges out, so that they may pass Sunday, as Fri-Mon does.
+func weekdays(field string) string {
+	const week = 7
+	var days []string
+	for item := range strings.SplitSeq(numbered(field, time.Sunday, time.Saturday), ",") {
+		parts := weekdayRange.FindStringSubmatch(item)
+		if parts == nil {
+			days = append(days, item)
+			continue
+		}
+		first, last, step := digit(parts[1]), digit(cmp.Or(parts[2], parts[1])), digit(cmp.Or(parts[3], "1"))
+		if last < first {
+			last += week
+		}
+		for weekday := first; weekday <= last; weekday += step {
+			days = append(days, strconv.Itoa(weekday%week))
+		}
+	}
+	return strings.Join(days, ",")
+}
+
+func digit(text string) int { return int(text[0] - '0') }
