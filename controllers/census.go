@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -36,25 +37,22 @@ func census(cache client.Reader, store *ledger.Store, now time.Time) (report.Cen
 func count(requests []v1alpha1.KickRequest, policies []v1alpha1.KickPolicy, now time.Time) report.Census {
 	census := report.Census{
 		Requests: map[v1alpha1.Phase]int{}, Blocked: map[string]int{}, Policies: map[string]int{},
+		Namespaces: map[string]report.Backlog{},
 	}
 	for i := range requests {
-		status := &requests[i].Status
-		phase := status.Phase
-		if phase == "" {
-			phase = v1alpha1.PhasePending // It was created a moment ago.
-		}
+		namespace, status := requests[i].Namespace, &requests[i].Status
+		phase := phaseOf(status)
 		census.Requests[phase]++
-		ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
-		if phase.Terminal() || ready == nil {
-			continue
-		}
-		census.OldestWaiting = max(census.OldestWaiting, now.Sub(status.OpenSince()))
-		if meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled) {
-			census.Stalled++
-		}
 		if phase.Waiting() {
-			census.Blocked[ready.Reason]++
+			census.Blocked[status.Ready().Reason]++
 		}
+		if !phase.Terminal() || phase == v1alpha1.PhaseFailed {
+			census.Namespaces[namespace] = withRequest(census.Namespaces[namespace], status, now)
+		}
+	}
+	for _, backlog := range census.Namespaces {
+		census.Stalled += backlog.Stalled
+		census.OldestWaiting = max(census.OldestWaiting, backlog.OldestWaiting)
 	}
 	for i := range policies {
 		status := "Unknown"
@@ -64,4 +62,24 @@ func count(requests []v1alpha1.KickRequest, policies []v1alpha1.KickPolicy, now 
 		census.Policies[status]++
 	}
 	return census
+}
+
+// phaseOf counts a request without a status as Pending: it was created a moment ago.
+func phaseOf(status *v1alpha1.KickRequestStatus) v1alpha1.Phase {
+	return cmp.Or(status.Phase, v1alpha1.PhasePending)
+}
+
+// withRequest adds an open or failed request to the backlog of its namespace.
+func withRequest(backlog report.Backlog, status *v1alpha1.KickRequestStatus, now time.Time) report.Backlog {
+	if backlog.Requests == nil {
+		backlog.Requests = map[v1alpha1.Phase]int{}
+	}
+	backlog.Requests[phaseOf(status)]++
+	if since := status.OpenSince(); !since.IsZero() {
+		backlog.OldestWaiting = max(backlog.OldestWaiting, now.Sub(since))
+		if meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled) {
+			backlog.Stalled++
+		}
+	}
+	return backlog
 }

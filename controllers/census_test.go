@@ -29,6 +29,9 @@ func TestTheCensusCountsRequestsAndPoliciesByState(t *testing.T) {
 		since(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, 24*time.Hour),
 		since(v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded, 24*time.Hour),
 	}
+	for i, namespace := range []string{"shop", "shop", "mail", "mail", "failing", "calm"} {
+		requests[i].Namespace = namespace
+	}
 	ready := []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue}}
 	policies := []v1alpha1.KickPolicy{{}, {Status: v1alpha1.KickPolicyStatus{Conditions: ready}}}
 	want := report.Census{
@@ -40,6 +43,14 @@ func TestTheCensusCountsRequestsAndPoliciesByState(t *testing.T) {
 		Stalled:       1,
 		OldestWaiting: time.Hour,
 		Policies:      map[string]int{"Unknown": 1, "True": 1},
+		Namespaces: map[string]report.Backlog{
+			"shop": {Requests: map[v1alpha1.Phase]int{v1alpha1.PhasePending: 1, v1alpha1.PhaseWaitingForGate: 1}, OldestWaiting: time.Hour},
+			"mail": {
+				Requests: map[v1alpha1.Phase]int{v1alpha1.PhaseExecuting: 1, v1alpha1.PhaseWaitingForGate: 1},
+				Stalled:  1, OldestWaiting: time.Minute,
+			},
+			"failing": {Requests: map[v1alpha1.Phase]int{v1alpha1.PhaseFailed: 1}},
+		},
 	}
 	if diff := cmp.Diff(want, count(requests, policies, now)); diff != "" {
 		t.Errorf("census (-want +got):\n%s", diff)

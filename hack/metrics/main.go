@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -63,7 +64,8 @@ func metrics() ([]metric, error) {
 		return nil, err
 	}
 	census := func() (report.Census, error) {
-		return report.Census{Blocked: map[string]int{"": 0}, Policies: map[string]int{"": 0}}, nil
+		namespaces := map[string]report.Backlog{"": {Requests: map[v1alpha1.Phase]int{"": 0}}}
+		return report.Census{Blocked: map[string]int{"": 0}, Policies: map[string]int{"": 0}, Namespaces: namespaces}, nil
 	}
 	expiry := func() (time.Time, error) { return time.Unix(0, 0), nil }
 	for _, register := range []func(prometheus.Registerer) error{

@@ -17,11 +17,23 @@ type Census struct {
 	Stalled int
 	// OldestWaiting is how long the oldest request that has not ended has been open, zero for none.
 	OldestWaiting time.Duration
+	// Namespaces holds the namespaces that have an open or failed request.
+	Namespaces map[string]Backlog
 	// Policies counts policies by the status of their condition Ready.
 	Policies map[string]int
 	// LedgerRecords is the number of sources on record, of the leader alone.
 	LedgerRecords int
 }
+
+// Backlog counts the open and failed requests of one namespace. Its fields mean the same as those of Census.
+type Backlog struct {
+	Requests      map[v1alpha1.Phase]int
+	Stalled       int
+	OldestWaiting time.Duration
+}
+
+// workloadNamespace is the label for the namespace of a request. Prometheus uses the label namespace for KICK's own.
+const workloadNamespace = "workload_namespace"
 
 // phases lists every phase, so that a series stays at zero when its last request moves on.
 var phases = []v1alpha1.Phase{
@@ -34,6 +46,7 @@ var phases = []v1alpha1.Phase{
 type censusCollector struct {
 	take                                                  func() (Census, error)
 	requests, blocked, stalled, oldest, policies, records *prometheus.Desc
+	namespaceRequests, namespaceStalled, namespaceOldest  *prometheus.Desc
 }
 
 // RegisterCensus has a census taken whenever the metrics are read.
@@ -52,12 +65,20 @@ func RegisterCensus(registry prometheus.Registerer, take func() (Census, error))
 			"Age of the oldest KickRequest that has not ended, 0 for none; the same on every replica."),
 		policies: describe("kick_policies", "KickPolicies by the status of their condition Ready; the same on every replica.", "ready"),
 		records:  describe("kick_ledger_records", "Secrets and ConfigMaps on record, as the leader knows them; 0 on the other replicas."),
+		namespaceRequests: describe("kick_namespace_requests",
+			"Open and failed KickRequests by namespace and phase, absent for none; the same on every replica.", workloadNamespace, "phase"),
+		namespaceStalled: describe("kick_namespace_requests_stalled",
+			"Like kick_requests_stalled, for each namespace with an open or failed KickRequest.", workloadNamespace),
+		namespaceOldest: describe("kick_namespace_oldest_waiting_seconds",
+			"Like kick_oldest_waiting_seconds, for each namespace with an open or failed KickRequest.", workloadNamespace),
 	})
 }
 
 // Describe implements prometheus.Collector.
 func (c *censusCollector) Describe(descriptions chan<- *prometheus.Desc) {
-	for _, description := range []*prometheus.Desc{c.requests, c.blocked, c.stalled, c.oldest, c.policies, c.records} {
+	for _, description := range []*prometheus.Desc{
+		c.requests, c.blocked, c.stalled, c.oldest, c.policies, c.records, c.namespaceRequests, c.namespaceStalled, c.namespaceOldest,
+	} {
 		descriptions <- description
 	}
 }
@@ -80,6 +101,13 @@ func (c *censusCollector) Collect(metrics chan<- prometheus.Metric) {
 	}
 	for status, count := range census.Policies {
 		gauge(c.policies, float64(count), status)
+	}
+	for namespace, backlog := range census.Namespaces {
+		for phase, count := range backlog.Requests {
+			gauge(c.namespaceRequests, float64(count), namespace, string(phase))
+		}
+		gauge(c.namespaceStalled, float64(backlog.Stalled), namespace)
+		gauge(c.namespaceOldest, backlog.OldestWaiting.Seconds(), namespace)
 	}
 	gauge(c.stalled, float64(census.Stalled))
 	gauge(c.oldest, census.OldestWaiting.Seconds())

@@ -231,21 +231,21 @@ var alertCases = map[string]struct{ values, bad, good string }{
 		good: `kick_ledger_write_errors_total{pod="a"} 0+1x20 20x40`,
 	},
 	"KickRestartFailed": {
-		bad:  `kick_requests{phase="Failed",pod="a"} 0x59 1`,
-		good: `kick_requests{phase="Failed",pod="a"} 0x60` + "\n" + `kick_requests{phase="Succeeded",pod="a"} 1x60`,
+		bad:  `kick_namespace_requests{phase="Failed",pod="a"} 0x59 1`,
+		good: `kick_namespace_requests{phase="Failed",pod="a"} 0x60` + "\n" + `kick_namespace_requests{phase="Executing",pod="a"} 1x60`,
 	},
 	"KickRequestStalled": {
-		bad:  `kick_requests_stalled{pod="a"} 1x60`,
-		good: `kick_requests_stalled{pod="a"} 0x60`,
+		bad:  `kick_namespace_requests_stalled{pod="a"} 1x60`,
+		good: `kick_namespace_requests_stalled{pod="a"} 0x60`,
 	},
 	"KickRequestWaitsTooLong": {
-		bad:  `kick_oldest_waiting_seconds{pod="a"} 259201x60`,
-		good: `kick_oldest_waiting_seconds{pod="a"} 259200x60` + "\n" + `kick_oldest_waiting_seconds{pod="b"} 259200x60`,
+		bad:  `kick_namespace_oldest_waiting_seconds{pod="a"} 259201x60`,
+		good: `kick_namespace_oldest_waiting_seconds{pod="a"} 259200x60` + "\n" + `kick_namespace_oldest_waiting_seconds{pod="b"} 259200x60`,
 	},
 	"KickRequestWaitsTooLong, an hour": {
 		values: `metrics: {prometheusRule: {waitingHours: 1}}`,
-		bad:    `kick_oldest_waiting_seconds{pod="a"} 3601x60`,
-		good:   `kick_oldest_waiting_seconds{pod="a"} 3599x60`,
+		bad:    `kick_namespace_oldest_waiting_seconds{pod="a"} 3601x60`,
+		good:   `kick_namespace_oldest_waiting_seconds{pod="a"} 3599x60`,
 	},
 	"KickNotificationsNotDelivered": {
 		bad:  `kick_notifications_pending{pod="a"} 3x60`,
@@ -267,10 +267,10 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			if !exists {
 				t.Fatal("there is no such alert")
 			}
-			if !holds(t, rule.Expr, c.bad) {
+			if len(firing(t, rule.Expr, c.bad)) == 0 {
 				t.Errorf("%s does not hold for\n%s", rule.Expr, c.bad)
 			}
-			if holds(t, rule.Expr, c.good) {
+			if len(firing(t, rule.Expr, c.good)) > 0 {
 				t.Errorf("%s holds for\n%s", rule.Expr, c.good)
 			}
 		})
@@ -282,8 +282,24 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 	}
 }
 
-// holds asks Prometheus's own engine, after an hour of the series.
-func holds(t *testing.T, query, series string) bool {
+func TestAlertsAboutRequestsNameTheTeam(t *testing.T) {
+	plain, routed := alerts(t, monitored), alerts(t, overlay(t, monitored, `metrics: {prometheusRule: {routeToTeams: true}}`))
+	for _, name := range []string{"KickRestartFailed", "KickRequestStalled", "KickRequestWaitsTooLong"} {
+		of := func(team string) string {
+			return strings.Replace(alertCases[name].bad, "{", `{namespace="k",workload_namespace="`+team+`",`, 1)
+		}
+		want := []string{`{namespace="k", workload_namespace="mail"}`, `{namespace="k", workload_namespace="shop"}`}
+		if got := firing(t, plain[name].Expr, of("shop")+"\n"+of("mail")); !slices.Equal(got, want) {
+			t.Errorf("%s fires for %v, want %v", name, got, want)
+		}
+		if plain[name].Labels["namespace"] != "" || routed[name].Labels["namespace"] != "{{ $labels.workload_namespace }}" {
+			t.Errorf("%s has the labels %v, and %v with routeToTeams", name, plain[name].Labels, routed[name].Labels)
+		}
+	}
+}
+
+// firing asks Prometheus's own engine after an hour of the series, and returns the labels of each alert.
+func firing(t *testing.T, query, series string) []string {
 	t.Helper()
 	engine := promql.NewEngine(promql.EngineOpts{
 		MaxSamples: 10_000, Timeout: time.Minute, LookbackDelta: 5 * time.Minute, Parser: promQL,
@@ -298,7 +314,12 @@ func holds(t *testing.T, query, series string) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return len(vector) > 0
+	var found []string
+	for _, sample := range vector {
+		found = append(found, sample.Metric.String())
+	}
+	slices.Sort(found)
+	return found
 }
 
 func TestTheDashboardUsesExistingMetrics(t *testing.T) {

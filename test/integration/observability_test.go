@@ -13,6 +13,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -44,6 +45,14 @@ var _ = Describe("The metrics of a running KICK", func() {
 		namespace := newNamespace(ctx)
 		create(ctx, everything(namespace))
 		barrier(ctx, namespace)
+		source, held := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		create(ctx, source, held)
+		rolledOut(ctx, held)
+		change(ctx, held, func(d *appsv1.Deployment) { d.Spec.Paused = true })
+		nextSecond()
+		rewrite(ctx, source, "2") // A namespace has series only while it has an open request.
+		reached(ctx, v1alpha1.PhaseWaitingForRollout, held)
+		Eventually(func() string { return scrapeAll(ctx) }).WithContext(ctx).Should(ContainSubstring(namespace))
 		exported := scrapeAll(ctx)
 
 		rendered := helm(ctx, "template", "kick", "../../charts/kick", "--api-versions", "cert-manager.io/v1",

@@ -4,6 +4,7 @@ The rules group by KICK's namespace, because a cluster may have two releases.
 */}}
 {{- define "kick.alerts" -}}
 {{- $runbook := "https://github.com/kick-dev/kick/blob/main/docs/operations.md#" -}}
+{{- $team := "{{ $labels.workload_namespace }}" -}}
 - alert: KickNoLeader
   expr: (sum by (namespace) (kick_leader) < 1) or absent(kick_leader)
   for: 5m
@@ -32,30 +33,33 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     description: Restarts wait until KICK can record their changes. The manager's log names the error.
     runbook_url: {{ $runbook }}kickledgerwriteerrors
 - alert: KickRestartFailed
-  expr: max by (namespace) (kick_requests{phase="Failed"}) > 0
+  expr: max by (namespace, workload_namespace) (kick_namespace_requests{phase="Failed"}) > 0
   labels:
     severity: warning
+    {{- include "kick.teamRoute" . }}
   annotations:
     summary: "{{ `{{ $value }}` }} restarts by KICK have failed."
-    description: New Pods did not become ready, or somebody undid the restart. kubectl get kickrequests -A shows the workloads.
+    description: New Pods did not become ready, or somebody undid the restart. kubectl get kickrequests -n {{ $team }} shows the workloads.
     runbook_url: {{ $runbook }}kickrestartfailed
 - alert: KickRequestStalled
-  expr: max by (namespace) (kick_requests_stalled) > 0
+  expr: max by (namespace, workload_namespace) (kick_namespace_requests_stalled) > 0
   for: 15m
   labels:
     severity: warning
+    {{- include "kick.teamRoute" . }}
   annotations:
     summary: "{{ `{{ $value }}` }} restarts wait for somebody to act."
-    description: kubectl get kickrequests -A shows the workloads and the reasons.
+    description: kubectl get kickrequests -n {{ $team }} shows the workloads and the reasons.
     runbook_url: {{ $runbook }}kickrequeststalled
 - alert: KickRequestWaitsTooLong
-  expr: max by (namespace) (kick_oldest_waiting_seconds) > {{ mul (int .Values.metrics.prometheusRule.waitingHours) 3600 }}
+  expr: max by (namespace, workload_namespace) (kick_namespace_oldest_waiting_seconds) > {{ mul (int .Values.metrics.prometheusRule.waitingHours) 3600 }}
   for: 5m
   labels:
     severity: warning
+    {{- include "kick.teamRoute" . }}
   annotations:
     summary: "A restart has been waiting for {{ `{{ $value | humanizeDuration }}` }}."
-    description: kubectl get kickrequests -A shows the workload, the reason and the next opening.
+    description: kubectl get kickrequests -n {{ $team }} shows the workload, the reason and the next opening.
     runbook_url: {{ $runbook }}kickrequestwaitstoolong
 - alert: KickPolicyNotInForce
   expr: max by (namespace) (kick_policies{ready="False"}) > 0
@@ -75,4 +79,11 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     summary: "{{ `{{ $value }}` }} messages of KickNotifications are not delivered."
     description: kubectl get kicknotifications -A shows the notifications and the reasons.
     runbook_url: {{ $runbook }}kicknotificationsnotdelivered
+{{- end -}}
+
+{{/* An AlertmanagerConfig only gets the alerts whose label namespace names its own namespace. */}}
+{{- define "kick.teamRoute" -}}
+{{- if .Values.metrics.prometheusRule.routeToTeams }}
+    namespace: {{ quote "{{ $labels.workload_namespace }}" }}
+{{- end }}
 {{- end -}}
