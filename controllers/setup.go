@@ -58,6 +58,8 @@ type Options struct {
 	Sources client.Reader
 	// RequestTTL is how long a terminal request is kept.
 	RequestTTL time.Duration
+	// HistoryTTL replaces a shorter RequestTTL for requests that have restarted their workload.
+	HistoryTTL time.Duration
 	// Workers is how many reconciles each controller runs at the same time.
 	Workers int
 	// MaxConcurrentRestarts is how many workloads of the cluster may be restarting at the same time, zero for any number.
@@ -152,7 +154,7 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 		Client: cluster.Client, Ledger: store, Clock: options.Clock, MaxConcurrent: options.MaxConcurrentRestarts, Workers: options.Workers,
 		Gatherer: &facts.Gatherer{Scopes: scopes, Owners: cluster.Owners, Now: now, Local: cluster.Clock, Since: now()},
 		Settings: request.Settings{
-			TTL: options.RequestTTL, OverrideUnchecked: options.OverrideUnchecked,
+			TTL: options.RequestTTL, HistoryTTL: options.HistoryTTL, OverrideUnchecked: options.OverrideUnchecked,
 		},
 		Events: recorder, Metrics: counters, Traces: options.Traces, Decided: cluster.Decided,
 	})

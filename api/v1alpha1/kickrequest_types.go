@@ -135,99 +135,6 @@ type SourceChange struct {
 	ChangedAt metav1.MicroTime `json:"changedAt"`
 }
 
-// Rollout is the current or last rollout of a request. KICK later uses it as evidence of the content that the Pods carry.
-type Rollout struct {
-	// stamp is the value of the restartedAt annotation that KICK issues, RFC 3339 with nanoseconds. Empty when the
-	// Pods were found to carry the change without a restart by KICK.
-	//
-	// +optional
-	Stamp string `json:"stamp,omitempty"`
-
-	// startedAt is when the stamp was decided, or, without a stamp, when the Pods were judged.
-	//
-	// +required
-	StartedAt metav1.MicroTime `json:"startedAt"`
-
-	// replacedAt is when all new Pods had taken over while old Pods were still shutting down. The field is absent if the old Pods
-	// ended promptly.
-	// +optional
-	ReplacedAt *metav1.MicroTime `json:"replacedAt,omitempty"`
-
-	// revision is the ReplicaSet or ControllerRevision of this rollout, known once it is complete.
-	//
-	// +optional
-	Revision string `json:"revision,omitempty"`
-
-	// issued is true once KICK has seen the stamp on the Pod template. If the stamp is missing later, somebody removed it.
-	//
-	// +optional
-	Issued bool `json:"issued,omitempty"`
-
-	// waitedFor is the last reason that held this restart back, such as OutsideSchedule. It is empty if the restart waited only for
-	// the quiet period.
-	//
-	// +optional
-	WaitedFor string `json:"waitedFor,omitempty"`
-
-	// manual is true if spec.manual asked for this restart.
-	//
-	// +optional
-	Manual bool `json:"manual,omitempty"`
-
-	// covers lists the newest 256 changes that KICK knew when it decided. The Pods of this rollout carry at least this content.
-	//
-	// +optional
-	// +listType=map
-	// +listMapKey=kind
-	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=256
-	Covers []SourceChange `json:"covers,omitempty"`
-
-	// coversThrough applies to the sources that do not fit into covers. The rollout covers their changes up to this time.
-	//
-	// +optional
-	CoversThrough *metav1.MicroTime `json:"coversThrough,omitempty"`
-
-	// streak counts the restarts in a row that came because sources changed again before the minimum interval had
-	// passed. Each of them doubles the interval.
-	//
-	// +optional
-	Streak int32 `json:"streak,omitempty"`
-
-	// attempts counts how often the stamp was issued again because somebody removed it.
-	//
-	// +optional
-	Attempts int32 `json:"attempts,omitempty"`
-}
-
-// Progress records how far a rollout has come.
-type Progress struct {
-	// revision is the ReplicaSet or ControllerRevision that is rolled out.
-	//
-	// +required
-	Revision string `json:"revision"`
-
-	// replaced is the highest number of Pods of the revision so far.
-	//
-	// +optional
-	Replaced int32 `json:"replaced,omitempty"`
-
-	// available is the highest number of available Pods of the revision so far.
-	//
-	// +optional
-	Available int32 `json:"available,omitempty"`
-
-	// remaining is the lowest number of Pods of former revisions so far.
-	//
-	// +optional
-	Remaining int32 `json:"remaining,omitempty"`
-
-	// madeAt is when the rollout last made progress, accurate to a quarter of the rollout deadline.
-	//
-	// +required
-	MadeAt metav1.MicroTime `json:"madeAt"`
-}
-
 // Owner is the GitOps object that deploys the workload.
 type Owner struct {
 	// provider is the tool: ArgoCD or Flux.
@@ -328,8 +235,20 @@ type KickRequestStatus struct {
 	// +optional
 	Progress *Progress `json:"progress,omitempty"`
 
-	// completedAt is when the request ended. KICK deletes the request after --request-ttl. A failed request stays until the workload
-	// is rolled out with the change.
+	// waited says what has held the next restart back so far.
+	//
+	// +optional
+	Waited *Wait `json:"waited,omitempty"`
+
+	// history lists the last ten restarts, newest first.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=10
+	History []RestartRecord `json:"history,omitempty"`
+
+	// completedAt is when the request ended. KICK deletes the request after --request-ttl, or after --history-ttl if it has a history.
+	// A failed request stays until the workload is rolled out with the change.
 	//
 	// +optional
 	CompletedAt *metav1.MicroTime `json:"completedAt,omitempty"`

@@ -64,8 +64,12 @@ leaderElection:
   enabled: true
 
 # Flag --request-ttl: how long KICK keeps a finished KickRequest, as a Go duration. A failed request stays at
-# least until its workload is rolled out with the change.
-requestTTL: 24h
+# least until its workload is rolled out with the change. Empty means 24h.
+requestTTL: ""
+
+# Flag --history-ttl: how long KICK keeps a finished KickRequest that has restarted its workload, if that is
+# longer than requestTTL. Empty means 720h (30 days), unless requestTTL is set.
+historyTTL: ""
 
 # Flag --workers: how many workloads and sources KICK handles at the same time.
 workers: 32
@@ -141,6 +145,9 @@ metrics:
     # Hours that a request may wait before the alert fires. Choose more than the longest time for which your
     # schedules are closed.
     waitingHours: 72
+    # Whether alerts about requests carry the namespace of the workload in the label namespace, so that the
+    # AlertmanagerConfig of that namespace gets them.
+    routeToTeams: false
     # The alert fires this many days before the webhook certificate expires. Choose fewer days than remain at a
     # regular renewal.
     certificateDays: 14

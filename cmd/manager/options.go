@@ -23,6 +23,7 @@ type options struct {
 	leaderElect          bool
 	replicas             int
 	requestTTL           time.Duration
+	historyTTL           time.Duration
 	workers              int
 	maxConcurrent        int
 	kubeAPIQPS           float64
@@ -65,6 +66,7 @@ func parseOptions(arguments []string) (options, error) {
 	if flags.NArg() > 0 {
 		return o, fmt.Errorf("unexpected argument %q: all settings are flags", flags.Arg(0))
 	}
+	o.followRequestTTL(flags)
 	return o, o.validate()
 }
 
@@ -82,6 +84,9 @@ func (o *options) bindController(flags *flag.FlagSet) {
 		"How many replicas are meant to run: more than one is refused without --leader-elect.")
 	flags.DurationVar(&o.requestTTL, "request-ttl", request.DefaultTTL,
 		"How long a KickRequest is kept after it ends. A failed request stays at least until its workload has rolled out with the change.")
+	flags.DurationVar(&o.historyTTL, "history-ttl", request.DefaultHistoryTTL,
+		"How long a KickRequest that has restarted its workload is kept after it ends, if that is longer than --request-ttl. "+
+			"The default applies only if --request-ttl is not given.")
 	flags.IntVar(&o.workers, "workers", 32,
 		"How many sources, and how many workloads, KICK reconciles at the same time.")
 	flags.IntVar(&o.maxConcurrent, "max-concurrent-restarts", gate.DefaultClusterLimit,
@@ -165,6 +170,9 @@ func (o options) validate() error {
 	}
 	if o.requestTTL <= 0 {
 		faults = append(faults, fmt.Errorf("--request-ttl=%s must be positive, for example 24h", o.requestTTL))
+	}
+	if o.historyTTL < 0 {
+		faults = append(faults, fmt.Errorf("--history-ttl=%s must not be negative; 720h is 30 days", o.historyTTL))
 	}
 	if o.workers <= 0 {
 		faults = append(faults, fmt.Errorf("--workers=%d must be at least 1", o.workers))

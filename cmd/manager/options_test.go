@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 )
 
@@ -19,6 +18,7 @@ func TestParseOptions(t *testing.T) {
 		"no namespace":     {nil, "--namespace is empty"},
 		"a stray argument": {[]string{"--namespace=n", "leader"}, `unexpected argument "leader"`},
 		"no time to live":  {[]string{"--namespace=n", "--request-ttl=0s"}, "--request-ttl=0s must be positive"},
+		"a negative time":  {[]string{"--namespace=n", "--history-ttl=-1h"}, "--history-ttl=-1h0m0s must not be negative"},
 		"no workers":       {[]string{"--namespace=n", "--workers=0"}, "--workers=0 must be at least 1"},
 		"a negative limit": {
 			[]string{"--namespace=n", "--max-concurrent-restarts=-1"}, "--max-concurrent-restarts=-1 must not be negative",
@@ -65,7 +65,6 @@ func TestTheChartHasTheDefaultsOfTheFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	var chart struct {
-		RequestTTL                     metav1.Duration
 		Workers, MaxConcurrentRestarts int
 		KubeAPI                        struct{ QPS, Burst float64 }
 		Metrics, Health, Webhook       struct{ Port int }
@@ -78,7 +77,6 @@ func TestTheChartHasTheDefaultsOfTheFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, tc := range map[string]struct{ chart, flag any }{
-		"requestTTL":            {chart.RequestTTL.Duration, o.requestTTL},
 		"workers":               {chart.Workers, o.workers},
 		"maxConcurrentRestarts": {chart.MaxConcurrentRestarts, o.maxConcurrent},
 		"kubeAPI.qps":           {chart.KubeAPI.QPS, o.kubeAPIQPS},

@@ -123,6 +123,7 @@ func (p *parts) addControllers() error {
 		WatchNamespaces:       cachedNamespaces(o),
 		Sources:               p.sources.Reader(p.mgr.GetCache()),
 		RequestTTL:            o.requestTTL,
+		HistoryTTL:            o.historyTTL,
 		Workers:               o.workers,
 		MaxConcurrentRestarts: o.maxConcurrent,
 		OverrideUnchecked:     !o.webhook,

@@ -22,6 +22,7 @@ func (p *pass) announce(ctx context.Context, old, stored *v1alpha1.KickRequest, 
 		p.Metrics.Restarted(target.Key.Kind, report.OutcomeStamped)
 		p.Events.Kicked(target.Object(), restarted)
 	}
+	logEnd(ctx, old.Status.History, stored.Status.History)
 	before := meta.FindStatusCondition(old.Status.Conditions, v1alpha1.ConditionReady)
 	after := meta.FindStatusCondition(stored.Status.Conditions, v1alpha1.ConditionReady)
 	moved := before == nil || before.Reason != after.Reason || old.Status.Phase != phase
@@ -47,6 +48,13 @@ func (p *pass) announce(ctx context.Context, old, stored *v1alpha1.KickRequest, 
 	if !dryRun && worthAnEvent(phase, before, after) {
 		stalled := meta.IsStatusConditionTrue(stored.Status.Conditions, v1alpha1.ConditionStalled)
 		p.Events.Transitioned(target.Object(), stored, after.Reason, after.Message, stalled)
+	}
+}
+
+// logEnd writes one line about a restart that has just got its result. Only the newest restart of a history changes.
+func logEnd(ctx context.Context, old, stored []v1alpha1.RestartRecord) {
+	if len(stored) > 0 && stored[0].EndedAt != nil && (len(old) == 0 || !equality.Semantic.DeepEqual(old[0], stored[0])) {
+		ctrl.LoggerFrom(ctx).Info("restart ended", report.LogValues(&stored[0])...)
 	}
 }
 

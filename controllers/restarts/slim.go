@@ -1,6 +1,8 @@
 package restarts
 
 import (
+	"slices"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/intern"
 )
@@ -44,8 +46,17 @@ func slimStatus(status *v1alpha1.KickRequestStatus) {
 	for i := range status.Causes {
 		share(&status.Causes[i].Kind)
 	}
+	slimHistory(status)
 	if rollout := status.CurrentRollout; rollout != nil {
 		slimCovers(rollout.Covers, status.Causes)
+	}
+}
+
+func slimHistory(status *v1alpha1.KickRequestStatus) {
+	status.History = slices.Clone(status.History) // The decoder leaves spare capacity.
+	for i := range status.History {
+		share(&status.History[i].Result)
+		slimCovers(status.History[i].Sources, status.Causes)
 	}
 }
 

@@ -29,6 +29,7 @@ func read(t *testing.T) *v1alpha1.KickRequest {
 			"observedGeneration": 1, "phase": "WaitingForGate", "latestObservedDependencyChange": "2026-08-06T12:00:00.000001Z",
 			"causes": [{"kind": "Secret", "name": "db", "keys": ["password"], "changedAt": "2026-08-06T12:00:00.000001Z"}],
 			"causesOmitted": 1,
+			"history": [{"result": "Succeeded", "sources": [{"kind": "Secret", "name": "db"}]}],
 			"owner": {"provider": "ArgoCD", "kind": "Application", "namespace": "argocd", "name": "shop", "project": "default"},
 			"gate": {"reason": "OutsideSchedule", "message": "no window is open", "requeueAt": "2026-08-07T12:00:00Z"},
 			"currentRollout": {
@@ -74,6 +75,8 @@ func TestSlimRequestsShareWhatTheySayAlike(t *testing.T) {
 		"message":          {first.Status.Conditions[0].Message, second.Status.Gate.Message},
 		"kind of a source": {string(first.Status.Causes[0].Kind), string(second.Status.CurrentRollout.Covers[0].Kind)},
 		"name of a source": {first.Status.Causes[0].Name, first.Status.CurrentRollout.Covers[0].Name},
+		"result":           {first.Status.History[0].Result, second.Status.History[0].Result},
+		"earlier source":   {first.Status.Causes[0].Name, first.Status.History[0].Sources[0].Name},
 		"target":           {first.Spec.TargetRef.Name, first.OwnerReferences[0].Name},
 		"UID of the target": {
 			string(first.Spec.TargetRef.UID), string(first.OwnerReferences[0].UID),

@@ -49,10 +49,17 @@ func note(parts ...string) string {
 	return text
 }
 
-// Kicked says that the stamp was written.
+// Kicked says that the stamp was written, and why.
 func (e *Events) Kicked(workload runtime.Object, request *v1alpha1.KickRequest) {
-	e.Recorder.Eventf(workload, request, corev1.EventTypeNormal, EventKicked, actionRestart,
-		"%s", note("restarting because of "+sourceList(request.Status.Causes, request.Status.CausesOmitted)))
+	status := &request.Status
+	record := &v1alpha1.RestartRecord{Sources: status.Causes, SourcesOmitted: status.CausesOmitted}
+	switch {
+	case status.CurrentRollout != nil && status.CurrentRollout.Draft != nil:
+		record = status.CurrentRollout.Draft
+	case len(status.History) > 0:
+		record = &status.History[0]
+	}
+	e.Recorder.Eventf(workload, request, corev1.EventTypeNormal, EventKicked, actionRestart, "%s", note("restarting because of "+Why(record)))
 }
 
 // severityOf follows the condition Stalled: Warning where a person has to act, Normal otherwise.

@@ -39,6 +39,7 @@ func TestEveryFlagFollowsItsValue(t *testing.T) {
 		"--metrics-auth":              {`metrics: {access: Anyone}`, "false"},
 		"--webhook":                   {`webhook: {enabled: false}`, "false"},
 		"--webhook-configuration":     {`fullnameOverride: restarter`, "restarter"},
+		"--history-ttl":               {`historyTTL: 48h`, "48h"},
 		"--request-ttl":               {`requestTTL: 90m`, "90m"},
 		"--max-concurrent-restarts":   {`maxConcurrentRestarts: 0`, "0"},
 		"--workers":                   {`workers: 2000000`, "2000000"},

@@ -57,7 +57,12 @@ spec:
         {{- end }}
         - --leader-elect={{ .Values.leaderElection.enabled }}
         - --replicas={{ int .Values.replicas }}
-        - --request-ttl={{ .Values.requestTTL }}
+        {{- with .Values.requestTTL }}
+        - --request-ttl={{ . }}
+        {{- end }}
+        {{- with .Values.historyTTL }}
+        - --history-ttl={{ . }}
+        {{- end }}
         - --workers={{ int .Values.workers }}
         - --max-concurrent-restarts={{ int .Values.maxConcurrentRestarts }}
         - --argocd-namespaces={{ join "," (include "kick.argoCDNamespaces" . | fromYamlArray) }}

@@ -210,8 +210,8 @@ spec:
                 type: integer
               completedAt:
                 description: |-
-                  completedAt is when the request ended. KICK deletes the request after --request-ttl. A failed request stays until the workload
-                  is rolled out with the change.
+                  completedAt is when the request ended. KICK deletes the request after --request-ttl, or after --history-ttl if it has a history.
+                  A failed request stays until the workload is rolled out with the change.
                 format: date-time
                 type: string
               conditions:
@@ -334,6 +334,129 @@ spec:
                       time.
                     format: date-time
                     type: string
+                  draft:
+                    description: draft moves into status.history once the stamp is
+                      on the Pod template.
+                    properties:
+                      endedAt:
+                        description: endedAt is when the restart got its result.
+                        format: date-time
+                        type: string
+                      failure:
+                        description: failure is the beginning of the message with
+                          which the request failed. It stays if the restart succeeds
+                          after all.
+                        type: string
+                      manual:
+                        description: manual says who asked for the restart, and why.
+                          Its override is true only if KICK honored the override.
+                        properties:
+                          override:
+                            description: |-
+                              override lets the restart pass closed windows and GitOps checks. The user needs the verb override on kickrequests. KICK ignores
+                              the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
+                              concurrent restarts still apply.
+                            type: boolean
+                          reason:
+                            description: reason explains the restart to later readers.
+                            maxLength: 1024
+                            type: string
+                          requestedAt:
+                            description: |-
+                              requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
+                              that started later need no restart. Set a later time to ask again.
+
+                              Example: 2026-08-06T08:20:00.000000Z
+                            format: date-time
+                            maxLength: 32
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
+                            type: string
+                          requestedBy:
+                            description: requestedBy is the name of the user who asks.
+                              The webhook refuses any other name.
+                            maxLength: 512
+                            minLength: 1
+                            type: string
+                        required:
+                        - requestedAt
+                        - requestedBy
+                        type: object
+                      result:
+                        description: |-
+                          result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
+                          It is empty while the restart is under way.
+                        type: string
+                      sources:
+                        description: sources lists the newest four changes that the
+                          Pods lacked, without their keys.
+                        items:
+                          description: SourceChange is the last change of one source
+                            that concerns the workload.
+                          properties:
+                            changedAt:
+                              description: changedAt is when the content changed,
+                                on the API server's clock, with microseconds.
+                              format: date-time
+                              type: string
+                            keys:
+                              description: keys lists up to 16 changed keys that the
+                                workload consumes. It is set only with granularity
+                                Key.
+                              items:
+                                type: string
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            kind:
+                              description: 'kind of the source: Secret or ConfigMap,
+                                or Manual for a restart that a person asked for.'
+                              enum:
+                              - Secret
+                              - ConfigMap
+                              - Manual
+                              type: string
+                            name:
+                              description: name of the source, in the request's namespace.
+                                For a restart by hand, the name of the user.
+                              type: string
+                          required:
+                          - changedAt
+                          - kind
+                          - name
+                          type: object
+                        maxItems: 4
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      sourcesOmitted:
+                        description: sourcesOmitted counts the changes beyond those
+                          listed.
+                        format: int32
+                        type: integer
+                      startedAt:
+                        description: startedAt is when KICK stamped the Pod template.
+                        format: date-time
+                        type: string
+                      waited:
+                        description: waited says what held the restart back.
+                        properties:
+                          reasons:
+                            description: reasons lists each reason to wait once, in
+                              the order of their first appearance.
+                            items:
+                              type: string
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          since:
+                            description: since is when the first wait began.
+                            format: date-time
+                            type: string
+                        required:
+                        - reasons
+                        - since
+                        type: object
+                    required:
+                    - startedAt
+                    type: object
                   issued:
                     description: issued is true once KICK has seen the stamp on the
                       Pod template. If the stamp is missing later, somebody removed
@@ -396,6 +519,132 @@ spec:
                 required:
                 - reason
                 type: object
+              history:
+                description: history lists the last ten restarts, newest first.
+                items:
+                  description: RestartRecord describes one restart by KICK.
+                  properties:
+                    endedAt:
+                      description: endedAt is when the restart got its result.
+                      format: date-time
+                      type: string
+                    failure:
+                      description: failure is the beginning of the message with which
+                        the request failed. It stays if the restart succeeds after
+                        all.
+                      type: string
+                    manual:
+                      description: manual says who asked for the restart, and why.
+                        Its override is true only if KICK honored the override.
+                      properties:
+                        override:
+                          description: |-
+                            override lets the restart pass closed windows and GitOps checks. The user needs the verb override on kickrequests. KICK ignores
+                            the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
+                            concurrent restarts still apply.
+                          type: boolean
+                        reason:
+                          description: reason explains the restart to later readers.
+                          maxLength: 1024
+                          type: string
+                        requestedAt:
+                          description: |-
+                            requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
+                            that started later need no restart. Set a later time to ask again.
+
+                            Example: 2026-08-06T08:20:00.000000Z
+                          format: date-time
+                          maxLength: 32
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
+                          type: string
+                        requestedBy:
+                          description: requestedBy is the name of the user who asks.
+                            The webhook refuses any other name.
+                          maxLength: 512
+                          minLength: 1
+                          type: string
+                      required:
+                      - requestedAt
+                      - requestedBy
+                      type: object
+                    result:
+                      description: |-
+                        result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
+                        It is empty while the restart is under way.
+                      type: string
+                    sources:
+                      description: sources lists the newest four changes that the
+                        Pods lacked, without their keys.
+                      items:
+                        description: SourceChange is the last change of one source
+                          that concerns the workload.
+                        properties:
+                          changedAt:
+                            description: changedAt is when the content changed, on
+                              the API server's clock, with microseconds.
+                            format: date-time
+                            type: string
+                          keys:
+                            description: keys lists up to 16 changed keys that the
+                              workload consumes. It is set only with granularity Key.
+                            items:
+                              type: string
+                            maxItems: 16
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          kind:
+                            description: 'kind of the source: Secret or ConfigMap,
+                              or Manual for a restart that a person asked for.'
+                            enum:
+                            - Secret
+                            - ConfigMap
+                            - Manual
+                            type: string
+                          name:
+                            description: name of the source, in the request's namespace.
+                              For a restart by hand, the name of the user.
+                            type: string
+                        required:
+                        - changedAt
+                        - kind
+                        - name
+                        type: object
+                      maxItems: 4
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    sourcesOmitted:
+                      description: sourcesOmitted counts the changes beyond those
+                        listed.
+                      format: int32
+                      type: integer
+                    startedAt:
+                      description: startedAt is when KICK stamped the Pod template.
+                      format: date-time
+                      type: string
+                    waited:
+                      description: waited says what held the restart back.
+                      properties:
+                        reasons:
+                          description: reasons lists each reason to wait once, in
+                            the order of their first appearance.
+                          items:
+                            type: string
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        since:
+                          description: since is when the first wait began.
+                          format: date-time
+                          type: string
+                      required:
+                      - reasons
+                      - since
+                      type: object
+                  required:
+                  - startedAt
+                  type: object
+                maxItems: 10
+                type: array
+                x-kubernetes-list-type: atomic
               latestObservedDependencyChange:
                 description: latestObservedDependencyChange is the latest change of
                   any source in scope, with microseconds.
@@ -484,6 +733,24 @@ spec:
                 required:
                 - madeAt
                 - revision
+                type: object
+              waited:
+                description: waited says what has held the next restart back so far.
+                properties:
+                  reasons:
+                    description: reasons lists each reason to wait once, in the order
+                      of their first appearance.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  since:
+                    description: since is when the first wait began.
+                    format: date-time
+                    type: string
+                required:
+                - reasons
+                - since
                 type: object
             type: object
             x-kubernetes-map-type: atomic

@@ -20,6 +20,8 @@ const DefaultTTL = 24 * time.Hour
 type Settings struct {
 	// TTL is how long a terminal request is kept.
 	TTL time.Duration
+	// HistoryTTL is how long a terminal request that has restarted its workload is kept, if that is longer.
+	HistoryTTL time.Duration
 	// OverrideUnchecked is true where nothing checks who may override. Then nobody may.
 	OverrideUnchecked bool
 }
@@ -140,7 +142,7 @@ type Step struct {
 // repeated after any failure.
 func Next(status v1alpha1.KickRequestStatus, facts Facts, settings Settings, now time.Time) Step {
 	machine := newMachine(status, facts, settings, now)
-	step := machine.run()
+	step := machine.chronicle(&status, machine.keepHistory(machine.run()))
 	step.Found = machine.found
 	return step
 }

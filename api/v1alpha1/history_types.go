@@ -1,0 +1,66 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// ResultSuperseded is the result of a restart whose stamp gave way to another rollout. All other results are reasons of a request.
+const ResultSuperseded = "Superseded"
+
+// RestartRecord describes one restart by KICK.
+type RestartRecord struct {
+	// startedAt is when KICK stamped the Pod template.
+	//
+	// +required
+	StartedAt metav1.MicroTime `json:"startedAt"`
+
+	// sources lists the newest four changes that the Pods lacked, without their keys.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=4
+	Sources []SourceChange `json:"sources,omitempty"`
+
+	// sourcesOmitted counts the changes beyond those listed.
+	//
+	// +optional
+	SourcesOmitted int32 `json:"sourcesOmitted,omitempty"`
+
+	// manual says who asked for the restart, and why. Its override is true only if KICK honored the override.
+	//
+	// +optional
+	Manual *ManualRestart `json:"manual,omitempty"`
+
+	// waited says what held the restart back.
+	//
+	// +optional
+	Waited *Wait `json:"waited,omitempty"`
+
+	// endedAt is when the restart got its result.
+	//
+	// +optional
+	EndedAt *metav1.MicroTime `json:"endedAt,omitempty"`
+
+	// result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
+	// It is empty while the restart is under way.
+	//
+	// +optional
+	Result string `json:"result,omitempty"`
+
+	// failure is the beginning of the message with which the request failed. It stays if the restart succeeds after all.
+	//
+	// +optional
+	Failure string `json:"failure,omitempty"`
+}
+
+// Wait says what held a restart back, other than the quiet period.
+type Wait struct {
+	// since is when the first wait began.
+	//
+	// +required
+	Since metav1.MicroTime `json:"since"`
+
+	// reasons lists each reason to wait once, in the order of their first appearance.
+	//
+	// +required
+	// +listType=atomic
+	Reasons []string `json:"reasons"`
+}

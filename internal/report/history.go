@@ -1,0 +1,64 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// Causes lists the person and the changes that led to a restart.
+func Causes(record *v1alpha1.RestartRecord) []v1alpha1.SourceChange {
+	if record.Manual == nil {
+		return record.Sources
+	}
+	person := v1alpha1.SourceChange{Kind: v1alpha1.Manual, Name: record.Manual.RequestedBy, ChangedAt: record.Manual.RequestedAt}
+	return slices.Concat([]v1alpha1.SourceChange{person}, record.Sources)
+}
+
+// Why says in one line what led to a restart and what held it back. The person's reason comes last, because an event may cut it.
+func Why(record *v1alpha1.RestartRecord) string {
+	parts := []string{sourceList(Causes(record), record.SourcesOmitted)}
+	if waited := record.Waited; waited != nil {
+		length := duration.HumanDuration(max(0, record.StartedAt.Sub(waited.Since.Time)))
+		parts = append(parts, fmt.Sprintf("waited %s (%s)", length, strings.Join(waited.Reasons, ", ")))
+	}
+	if manual := record.Manual; manual != nil {
+		if manual.Override {
+			parts = append(parts, "with override")
+		}
+		if manual.Reason != "" {
+			parts = append(parts, fmt.Sprintf("reason: %q", manual.Reason))
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// LogValues returns an ended restart as the keys and values of a log line.
+func LogValues(record *v1alpha1.RestartRecord) []any {
+	sources := make([]string, 0, len(record.Sources))
+	for _, source := range record.Sources {
+		sources = append(sources, string(source.Kind)+"/"+source.Name)
+	}
+	values := []any{
+		"startedAt", record.StartedAt.UTC().Format(time.RFC3339), "endedAt", record.EndedAt.UTC().Format(time.RFC3339),
+		"result", record.Result, "sources", sources,
+	}
+	if record.SourcesOmitted > 0 {
+		values = append(values, "sourcesOmitted", record.SourcesOmitted)
+	}
+	if manual := record.Manual; manual != nil {
+		values = append(values, "requestedBy", manual.RequestedBy, "reason", manual.Reason, "override", manual.Override)
+	}
+	if waited := record.Waited; waited != nil {
+		values = append(values, "waitedSince", waited.Since.UTC().Format(time.RFC3339), "waitedFor", waited.Reasons)
+	}
+	if record.Failure != "" {
+		values = append(values, "failure", record.Failure)
+	}
+	return values
+}
