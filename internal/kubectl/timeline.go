@@ -24,7 +24,7 @@ func newTimeline(c *connection) *cobra.Command {
 		Use:   "timeline [KIND/NAME]",
 		Short: "Show changes, waits, restarts and rollouts on one axis",
 		Long: "Shows what happened to a workload, or to all of a namespace: changes, waits, restarts and rollouts, as text, as an\n" +
-			"SVG drawing or as a page of one file. It reads requests, which keep the last restart of each workload, and events,\n" +
+			"SVG drawing or as a page of one file. It reads requests, which keep the last ten restarts of each workload, and events,\n" +
 			"which cover about the last hour.",
 		Example: "  kubectl kick timeline deployment/web\n  kubectl kick timeline -A --since 2h -o html > kick.html",
 		Args:    cobra.MaximumNArgs(2),
@@ -38,7 +38,7 @@ func newTimeline(c *connection) *cobra.Command {
 		}),
 	}
 	cmd.Flags().BoolVarP(&options.everywhere, "all-namespaces", "A", false, "Look at all namespaces")
-	cmd.Flags().DurationVar(&since, "since", 24*time.Hour, "How far back to look")
+	cmd.Flags().DurationVar(&since, "since", 0, "How far back to look (default: a day, or as far as the requests remember)")
 	formatFlag(cmd, &as, formatText, formatSVG, formatHTML, formatJSON, formatYAML)
 	return cmd
 }
@@ -64,5 +64,9 @@ func (s *session) timeline(
 	if err != nil {
 		return timeline.Timeline{}, fmt.Errorf("list the events: %w", err)
 	}
-	return timeline.Of(requests, events.Items, s.now().Add(-since), s.now()), nil
+	from := s.now().Add(-since)
+	if since == 0 {
+		from = timeline.Reach(requests, s.now().Add(-24*time.Hour))
+	}
+	return timeline.Of(requests, events.Items, from, s.now()), nil
 }

@@ -182,6 +182,18 @@ var situations = map[string]struct {
 			RequestedAt: metav1.NewMicroTime(at(590)), RequestedBy: "anna", Reason: "new licence", Override: true,
 		}
 	}, asked), explain.ActionRestart, "overridden by anna"},
+	"history": {situation(asked, func(in *explain.Input) {
+		micro := func(seconds int) metav1.MicroTime { return metav1.NewMicroTime(at(seconds)) }
+		sources := []v1alpha1.SourceChange{{Kind: db.Kind, Name: db.Name}}
+		in.Request.Status.History = []v1alpha1.RestartRecord{{StartedAt: micro(-1800), Sources: sources, SourcesOmitted: 2}, {
+			StartedAt: micro(-600000), EndedAt: new(micro(-599958)), Result: v1alpha1.ReasonSucceeded, Sources: sources,
+			Manual: &v1alpha1.ManualRestart{RequestedBy: "anna", Reason: "leaked\npassword", Override: true},
+			Waited: &v1alpha1.Wait{Since: micro(-860000), Reasons: []string{v1alpha1.ReasonOutsideSchedule}},
+		}, {
+			StartedAt: micro(-900000), EndedAt: new(micro(-899400)), Sources: sources,
+			Result: v1alpha1.ReasonRolloutFailed, Failure: "the Deployment exceeded its progress deadline",
+		}}
+	}), explain.ActionRestart, `Manual anna, Secret db; waited 3d (OutsideSchedule); with override; reason: "leaked\npassword"`},
 	"without-the-ledger": {situation(func(in *explain.Input) {
 		in.Facts.Changes, in.Facts.Unobserved, in.Blind = freshness.Changes{}, true, true
 		in.Standings[db] = explain.SourceState{Standing: explain.Unseen, Detail: "when it changed is in the ledger"}

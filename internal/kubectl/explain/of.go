@@ -58,7 +58,7 @@ func Of(in Input) Report {
 	var status v1alpha1.KickRequestStatus
 	if in.Request != nil {
 		status = in.Request.Status
-		r.Request = requestOf(in.Request)
+		r.Request, r.History = requestOf(in.Request), status.History
 	}
 	if !in.Facts.Scope.Managed() && in.Request == nil {
 		r.Verdict = Verdict{Undecided, "not judged: no policy selects the workload"}

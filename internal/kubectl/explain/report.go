@@ -5,6 +5,7 @@ package explain
 import (
 	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
@@ -27,6 +28,8 @@ type Report struct {
 	Verdict      Verdict    `json:"verdict"`
 	Gate         []Link     `json:"gate,omitempty"`
 	Decision     Decision   `json:"decision"`
+	// History lists the last restarts, newest first.
+	History []v1alpha1.RestartRecord `json:"history,omitempty"`
 	// Unseen lists what the plugin could not read, and how that limits the report.
 	Unseen []string `json:"unseen,omitempty"`
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/internal/kubectl/text"
+	"github.com/kick-dev/kick/internal/report"
 )
 
 // WriteText writes the report for people.
@@ -23,6 +24,7 @@ func (r Report) WriteText(out io.Writer) error {
 		row("  Rollout:", r.Rollout)
 	})
 	w.List("Not seen", r.Unseen)
+	r.writeHistory(w)
 	r.writeSources(w)
 	r.writeEvidence(w)
 	w.Line("\nLatest change: %s", latest(r.LatestChange))
@@ -52,6 +54,26 @@ func requestLine(request *Request) string {
 		return request.Name + ": new, KICK has not looked at it yet"
 	}
 	return fmt.Sprintf("%s: %s, %s: %s", request.Name, request.Phase, request.Reason, request.Message)
+}
+
+func (r Report) writeHistory(w *text.Writer) {
+	if len(r.History) == 0 {
+		return
+	}
+	w.Line("\nLast restarts")
+	w.Table(func(row func(cells ...string)) {
+		row("  STARTED", "TOOK", "RESULT", "BECAUSE OF")
+		for _, record := range r.History {
+			took, result := "-", "under way"
+			if record.EndedAt != nil {
+				took, result = text.Duration(record.EndedAt.Sub(record.StartedAt.Time).Round(time.Second)), record.Result
+			}
+			row("  "+record.StartedAt.UTC().Format(time.RFC3339), took, result, report.Why(&record))
+			if record.Failure != "" {
+				row("", "", "", "failed: "+record.Failure)
+			}
+		}
+	})
 }
 
 var standings = map[Standing]string{

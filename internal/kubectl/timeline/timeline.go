@@ -1,5 +1,5 @@
 // Package timeline puts changes, waits, stamps and rollouts of workloads on one axis: from requests, which keep the last
-// restart, and from events, which keep about the last hour.
+// ten restarts, and from events, which keep about the last hour.
 package timeline
 
 import (
@@ -71,6 +71,7 @@ func Of(requests []v1alpha1.KickRequest, events []eventsv1.Event, from, now time
 		lane.addEvents(byRequest[i], now)
 		lane.addStatus(r, now)
 		lane.end(&r.Status)
+		lane.addHistory(r.Status.History, now)
 		lane.Items = slices.DeleteFunc(lane.Items, func(item Item) bool {
 			return item.From.Before(from) && !item.Going && (item.To == nil || item.To.Before(from))
 		})
@@ -148,8 +149,8 @@ func (l *Lane) addEvents(events []eventsv1.Event, now time.Time) {
 // addStatus adds the items that the request shows and the events lack.
 func (l *Lane) addStatus(r *v1alpha1.KickRequest, now time.Time) {
 	status := &r.Status
-	if current := status.CurrentRollout; current != nil && current.Stamp != "" {
-		l.restart(status, current, now)
+	if current := status.CurrentRollout; current != nil && current.Draft == nil && len(status.History) == 0 {
+		l.restart(status, current, now) // An older version of KICK kept only this restart.
 	}
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	if ready == nil {
@@ -164,7 +165,7 @@ func (l *Lane) addStatus(r *v1alpha1.KickRequest, now time.Time) {
 }
 
 func (l *Lane) changes(status *v1alpha1.KickRequestStatus) {
-	all := slices.Clone(status.Causes)
+	all := slices.Concat(status.Causes, pastCauses(status))
 	if status.CurrentRollout != nil {
 		all = append(all, status.CurrentRollout.Covers...)
 	}

@@ -114,7 +114,7 @@ func TestTheRequestEndsAnItemWhoseEventWasLost(t *testing.T) {
 
 func TestTimelines(t *testing.T) {
 	for name, line := range map[string]timeline.Timeline{
-		"day": day(), "nothing": timeline.Of(nil, nil, at(-3600), noon), "crowded": crowded(),
+		"day": day(), "nothing": timeline.Of(nil, nil, at(-3600), noon), "crowded": crowded(), "freeze": freeze(), "nightly": nightly(),
 	} {
 		for suffix, write := range map[string]func(io.Writer) error{".txt": line.WriteText, ".svg": line.WriteSVG, ".html": line.WriteHTML} {
 			t.Run(name+suffix, func(t *testing.T) {

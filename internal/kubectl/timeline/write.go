@@ -5,9 +5,8 @@ import (
 	"io"
 	"time"
 
-	"k8s.io/utils/ptr"
+	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/kubectl/picture"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -52,15 +51,18 @@ func shortly(d time.Duration) string {
 	if d < time.Minute {
 		return d.Round(100 * time.Millisecond).String()
 	}
+	if d >= 2*day {
+		return duration.HumanDuration(d)
+	}
 	return text.Duration(d.Round(time.Second))
 }
 
 // Measures of the drawing.
 const (
-	top, right = 70.0, 40.0
+	top, right = 84.0, 40.0
 	span       = 760.0
 	row        = 44.0
-	legend     = 48.0
+	legend     = 62.0
 	edge       = 16.0
 
 	// The column of names grows with the longest name, within these limits.
@@ -69,12 +71,6 @@ const (
 	longestName   = 42
 	spaceForNames = edge + 12
 )
-
-// axis is the time that a drawing covers, and where it begins.
-type axis struct {
-	from, to time.Time
-	left     float64
-}
 
 // left is where the names end.
 func (t Timeline) left() float64 {
@@ -87,69 +83,22 @@ func (t Timeline) left() float64 {
 	return left
 }
 
-// axis begins with the first item and ends with the last.
-func (t Timeline) axis() axis {
-	a := axis{from: t.Now, to: t.Now, left: t.left()}
-	for _, lane := range t.Lanes {
-		for _, item := range lane.Items {
-			a.from = instant.Earliest(a.from, item.From)
-			a.to = instant.Latest(a.to, item.From, ptr.Deref(item.To, item.From))
-		}
-	}
-	a.from = instant.Latest(a.from, t.From)
-	margin := max(a.to.Sub(a.from)/40, time.Second)
-	a.from, a.to = a.from.Add(-margin), a.to.Add(margin)
-	return a
-}
-
-func (a axis) x(at time.Time) float64 {
-	part := float64(at.Sub(a.from)) / float64(a.to.Sub(a.from))
-	return a.left + span*min(1, max(0, part))
-}
-
-// steps are distances between ticks that people read easily.
-var steps = []time.Duration{
-	time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute, 5 * time.Minute, 10 * time.Minute, 30 * time.Minute,
-	time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 28 * 24 * time.Hour,
-}
-
-func (a axis) step() time.Duration {
-	const ticks = 8
-	for _, step := range steps {
-		if a.to.Sub(a.from)/step <= ticks {
-			return step
-		}
-	}
-	return a.to.Sub(a.from)
-}
-
-func (a axis) format() string {
-	switch step := a.step(); {
-	case step < time.Minute:
-		return "15:04:05"
-	case step < 24*time.Hour:
-		return "15:04"
-	default:
-		return "Jan 2"
-	}
-}
-
 func (t Timeline) title() string { return "What KICK did, and why" }
 
 func (t Timeline) drawing() *picture.Drawing {
 	below := top + float64(len(t.Lanes))*row
-	a := t.axis()
+	instants := t.instants()
+	a := newAxis(instants, t.left())
 	d := picture.New(int(a.left+span+right), int(below+legend), t.title())
-	d.Text(a.left+span, 26, "muted end", fmt.Sprintf("%s to %s UTC", a.from.UTC().Format(instantFormat), a.to.UTC().Format(instantFormat)))
-	for at := a.from.UTC().Truncate(a.step()).Add(a.step()); at.Before(a.to); at = at.Add(a.step()) {
-		d.Line(a.x(at), top-8, a.x(at), below, "")
-		d.Text(a.x(at), top-14, "muted mid", at.Format(a.format()))
-	}
+	first, last := instants[0].UTC(), instants[len(instants)-1].UTC()
+	d.Text(a.left+span, 26, "muted end", fmt.Sprintf("%s to %s UTC", first.Format(instantFormat), last.Format(instantFormat)))
+	a.drawTicks(d, below)
 	for i, lane := range t.Lanes {
 		lane.draw(d, a, top+float64(i)*row)
 	}
 	d.Line(a.x(t.Now), top-8, a.x(t.Now), below, "now")
-	drawLegend(d, a.left, below+30)
+	a.drawBreaks(d, below)
+	drawLegend(d, a, below+44)
 	return d
 }
 
@@ -187,7 +136,8 @@ func (i Item) draw(d *picture.Drawing, a axis, y float64) {
 	}
 }
 
-func drawLegend(d *picture.Drawing, x, y float64) {
+func drawLegend(d *picture.Drawing, a axis, y float64) {
+	x := a.left
 	next := func(label string, mark func()) {
 		mark()
 		d.Text(x+18, y, "muted", label)
@@ -201,6 +151,9 @@ func drawLegend(d *picture.Drawing, x, y float64) {
 	next("failed", func() { d.Circle(x+6, y-4, 5, "bad", "") })
 	next("schedule opens", func() { d.Diamond(x+6, y-4, 5, "open", "") })
 	next("now", func() { d.Line(x+6, y-12, x+6, y+4, "now") })
+	if len(a.stretches) > 1 {
+		next("time left out", func() { d.Cut(x+6, y-12, y+4) })
+	}
 }
 
 // WriteSVG writes the timeline as a drawing.
@@ -210,7 +163,7 @@ func (t Timeline) WriteSVG(out io.Writer) error { return t.drawing().WriteSVG(ou
 func (t Timeline) WriteHTML(out io.Writer) error {
 	page := picture.Page{
 		Title:   t.title(),
-		Intro:   "Requests keep the last restart of each workload, and events about the last hour. Times are UTC.",
+		Intro:   "Requests keep the last ten restarts of each workload, and events about the last hour. Times are UTC.",
 		Drawing: t.drawing(), Head: []string{"Namespace", "Workload", "When", "What", "For", "Why"},
 	}
 	for _, lane := range t.Lanes {

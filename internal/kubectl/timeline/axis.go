@@ -1,0 +1,170 @@
+package timeline
+
+import (
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/utils/ptr"
+
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/kubectl/picture"
+)
+
+const (
+	// shortestBreak is the shortest pause that the axis leaves out.
+	shortestBreak = 30 * time.Minute
+	// maxBreaks leaves room for ten restarts, a waiting change, the present and the next opening.
+	maxBreaks = 12
+
+	breakWidth = 18.0
+	// padding keeps the marks at both ends of a stretch clear of the breaks.
+	padding = 13.0
+	// tickDistance is the least distance between two round ticks.
+	tickDistance = 80.0
+)
+
+// axis maps time to the drawing. It leaves out long pauses, and all stretches between the pauses have the same scale.
+type axis struct {
+	left      float64
+	stretches []stretch
+	// scale is in pixels a second.
+	scale float64
+}
+
+// stretch is an unbroken part of the axis. It begins at x.
+type stretch struct {
+	from, to time.Time
+	x        float64
+}
+
+// seconds is the length of a stretch. A single instant gets a second, so that the axis always has a scale.
+func (s stretch) seconds() float64 { return max(1, s.to.Sub(s.from).Seconds()) }
+
+// instants lists when something begins or ends, in order.
+func (t Timeline) instants() []time.Time {
+	instants := []time.Time{t.Now}
+	for _, lane := range t.Lanes {
+		for _, item := range lane.Items {
+			instants = append(instants, instant.Latest(t.From, item.From), instant.Latest(t.From, ptr.Deref(item.To, item.From)))
+		}
+	}
+	slices.SortFunc(instants, time.Time.Compare)
+	return instants
+}
+
+// newAxis spreads sorted instants over the width of the drawing.
+func newAxis(instants []time.Time, left float64) axis {
+	a, longest := axis{left: left}, longestKept(instants)
+	for i, at := range instants {
+		if i == 0 || at.Sub(instants[i-1]) > longest {
+			a.stretches = append(a.stretches, stretch{from: at})
+		}
+		a.stretches[len(a.stretches)-1].to = at
+	}
+	const between = 2*padding + breakWidth
+	var seconds float64
+	for _, s := range a.stretches {
+		seconds += s.seconds()
+	}
+	a.scale = (span + breakWidth - between*float64(len(a.stretches))) / seconds
+	x := left + padding
+	for i, s := range a.stretches {
+		a.stretches[i].x = x
+		x += s.seconds()*a.scale + between
+	}
+	return a
+}
+
+// longestKept returns the longest pause that stays on the axis. A pause is left out only if it exceeds all the time that stays.
+func longestKept(instants []time.Time) time.Duration {
+	var pauses []time.Duration
+	for i, at := range instants[1:] {
+		pauses = append(pauses, at.Sub(instants[i]))
+	}
+	slices.Sort(pauses)
+	var kept, longest time.Duration
+	for i, pause := range pauses {
+		if pause >= shortestBreak && pause > kept && len(pauses)-i <= maxBreaks {
+			break
+		}
+		kept, longest = kept+pause, pause
+	}
+	return longest
+}
+
+// x is the place of an instant. An instant before the axis lies at its edge.
+func (a axis) x(at time.Time) float64 {
+	for _, s := range slices.Backward(a.stretches) {
+		if !at.Before(s.from) {
+			return s.x + at.Sub(s.from).Seconds()*a.scale
+		}
+	}
+	return a.left
+}
+
+const day = 24 * time.Hour
+
+// steps are distances between ticks that people read easily.
+var steps = []time.Duration{
+	time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute, 5 * time.Minute, 10 * time.Minute, 30 * time.Minute,
+	time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, day, 2 * day, 7 * day, 28 * day,
+}
+
+func (a axis) step() time.Duration {
+	for _, step := range steps {
+		if step.Seconds()*a.scale >= tickDistance {
+			return step
+		}
+	}
+	return 364 * day
+}
+
+// ticks returns the round instants of each stretch, or its beginning if the stretch is too short for them.
+func (a axis) ticks() []time.Time {
+	var ticks []time.Time
+	step := a.step()
+	for _, s := range a.stretches {
+		if s.to.Sub(s.from) < step {
+			ticks = append(ticks, s.from.UTC())
+			continue
+		}
+		for at := s.from.UTC().Add(step - 1).Truncate(step); !at.After(s.to); at = at.Add(step) {
+			ticks = append(ticks, at)
+		}
+	}
+	return ticks
+}
+
+// drawTicks labels the axis, with the date wherever it changes. It skips a label that would touch the label before it.
+func (a axis) drawTicks(d *picture.Drawing, below float64) {
+	var (
+		taken float64
+		date  string
+	)
+	for _, at := range a.ticks() {
+		x, label, half := a.x(at), at.Format("15:04"), 21.5
+		if step := a.step(); step < time.Minute && at.Second() != 0 && at.Truncate(step).Equal(at) {
+			label, half = at.Format(time.TimeOnly), 29
+		}
+		if x-half < taken {
+			continue
+		}
+		taken = x + half
+		d.Line(x, top-8, x, below, "")
+		d.Text(x, top-14, "muted mid", label)
+		if next := at.Format("Jan 2"); next != date {
+			date = next
+			d.Text(x, top-29, "mid", date)
+		}
+	}
+}
+
+// drawBreaks cuts through the lanes, and writes below each cut how much time it leaves out.
+func (a axis) drawBreaks(d *picture.Drawing, below float64) {
+	for i, s := range a.stretches[1:] {
+		x := s.x - padding - breakWidth/2
+		d.Cut(x, top-8, below)
+		d.Text(x, below+15, "muted mid", duration.ShortHumanDuration(s.from.Sub(a.stretches[i].to)))
+	}
+}

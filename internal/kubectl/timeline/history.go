@@ -1,0 +1,97 @@
+package timeline
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/report"
+)
+
+// Reach moves the beginning of a timeline back until it includes every recorded restart and every open request, with their causes.
+func Reach(requests []v1alpha1.KickRequest, from time.Time) time.Time {
+	for i := range requests {
+		status := &requests[i].Status
+		causes := pastCauses(status)
+		if !status.Phase.Terminal() {
+			causes = append(causes, status.Causes...)
+		}
+		for _, cause := range causes {
+			from = instant.Earliest(from, cause.ChangedAt.Time)
+		}
+	}
+	return from
+}
+
+func pastCauses(status *v1alpha1.KickRequestStatus) []v1alpha1.SourceChange {
+	var causes []v1alpha1.SourceChange
+	for i := range status.History {
+		causes = append(causes, report.Causes(&status.History[i])...)
+	}
+	return causes
+}
+
+// addHistory adds the recorded restarts. They replace the restarts that events show, because an event can be late. The waits and ends
+// that events show stay, because their messages say more.
+func (l *Lane) addHistory(history []v1alpha1.RestartRecord, now time.Time) {
+	if len(history) == 0 {
+		return
+	}
+	// An event has the clock of KICK's node, which may be a little behind.
+	first := history[len(history)-1].StartedAt.Add(-near)
+	l.Items = slices.DeleteFunc(l.Items, func(item Item) bool {
+		return (item.Kind == Stamp || item.Kind == Rollout) && item.From.After(first)
+	})
+	var items []Item
+	for _, record := range slices.Backward(history) {
+		items = slices.Concat(items, l.missingWait(&record), restartOf(&record, now), l.missingEnd(&record))
+	}
+	l.Items = append(l.Items, items...)
+}
+
+func restartOf(record *v1alpha1.RestartRecord, now time.Time) []Item {
+	rollout := Item{Kind: Rollout, From: record.StartedAt.Time, To: &now, Going: true, Text: "the Pods are being replaced"}
+	if record.EndedAt != nil {
+		rollout.To, rollout.Going = &record.EndedAt.Time, false
+	}
+	return []Item{{Kind: Stamp, From: record.StartedAt.Time, Text: "restarting because of " + report.Why(record)}, rollout}
+}
+
+// missingWait returns the part of a restart's wait whose events have expired.
+func (l *Lane) missingWait(record *v1alpha1.RestartRecord) []Item {
+	if record.Waited == nil {
+		return nil
+	}
+	from, to := record.Waited.Since.Time, record.StartedAt.Time
+	if l.has(Wait, from) {
+		return nil
+	}
+	for _, item := range l.Items {
+		if item.Kind == Wait && item.From.After(from) {
+			to = instant.Earliest(to, item.From)
+		}
+	}
+	return []Item{{Kind: Wait, From: from, To: &to, Text: strings.Join(record.Waited.Reasons, ", ")}}
+}
+
+// missingEnd returns the end of a restart, unless the lane shows it.
+func (l *Lane) missingEnd(record *v1alpha1.RestartRecord) []Item {
+	kind := Failed
+	if record.Result == v1alpha1.ReasonSucceeded || record.Result == v1alpha1.ResultSuperseded {
+		kind = Done
+	}
+	if record.EndedAt == nil || l.has(kind, record.EndedAt.Time) {
+		return nil
+	}
+	end := Item{Kind: kind, From: record.EndedAt.Time, Text: record.Result}
+	switch {
+	case record.Failure == "":
+	case kind == Done:
+		end.Text += " after a failure: " + record.Failure
+	default:
+		end.Text += ": " + record.Failure
+	}
+	return []Item{end}
+}
