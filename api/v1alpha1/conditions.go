@@ -160,6 +160,8 @@ const (
 	ReasonAlreadyFresh = "AlreadyFresh"
 	// ReasonNotManaged (NoLongerRequired): no policy selects the workload, or no source in scope is left.
 	ReasonNotManaged = "NotManaged"
+	// ReasonWithdrawn (NoLongerRequired): a restart by hand was withdrawn. The phase is Failed if the restart before it had failed.
+	ReasonWithdrawn = "Withdrawn"
 
 	// ReasonRolloutFailed (Failed): the Deployment exceeded its progress deadline after the stamp.
 	ReasonRolloutFailed = "RolloutFailed"

@@ -64,11 +64,13 @@ var requestStates = map[state]status.Status{
 	{v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded}: status.CurrentStatus,
 
 	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh}: status.CurrentStatus,
+	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonWithdrawn}:    status.CurrentStatus,
 	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged}:   status.CurrentStatus,
 
 	{v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed}:           status.FailedStatus,
 	{v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded}: status.FailedStatus,
 	{v1alpha1.PhaseFailed, v1alpha1.ReasonStampRemoved}:            status.FailedStatus,
+	{v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn}:               status.FailedStatus,
 	{v1alpha1.PhaseFailed, v1alpha1.ReasonRolledBack}:              status.FailedStatus,
 }
 

@@ -44,6 +44,8 @@ func (m *machine) run() Step {
 	switch {
 	case m.inFlight():
 		return m.watch()
+	case m.withdrawn() != "":
+		return m.withdraw()
 	case m.status.Phase != v1alpha1.PhaseExecuting:
 		return m.advance()
 	case !m.facts.Live:

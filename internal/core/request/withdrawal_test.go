@@ -1,0 +1,43 @@
+package request_test
+
+import (
+	"testing"
+
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+func TestAWithdrawalLeavesOnlyTheRestartsThatWereDueAnyway(t *testing.T) {
+	for name, tc := range map[string]struct {
+		before func(*world)
+		want   string
+	}{
+		"fresh Pods":       {func(w *world) { w.startPods(61) }, "NoLongerRequired/Withdrawn"},
+		"no sources":       {func(w *world) { w.facts.Changes = nil }, "NoLongerRequired/Withdrawn"},
+		"a changed source": {func(*world) {}, "Executing/Stamping"},
+		"a completed restart": {func(w *world) {
+			w.restartSlowly()
+			w.complete()
+			w.decide()
+		}, "NoLongerRequired/Withdrawn"},
+		"a restart that was rolled back": {func(w *world) {
+			w.restartSlowly()
+			w.undo()
+			w.decide()
+			w.facts.Evidence.Rollout = rollout.State{Complete: true}
+		}, "Failed/Withdrawn"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			tc.before(w)
+			w.manageBy(frozen())
+			w.pass(60)
+			w.ask("alice", false)
+			w.decide()
+			w.expectLast("WaitingForGate/OutsideSchedule")
+			w.facts.Manual = nil
+			w.manage(false)
+			w.decide()
+			w.expectLast(tc.want)
+		})
+	}
+}
