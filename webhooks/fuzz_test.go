@@ -58,7 +58,7 @@ func FuzzGuardJudge(f *testing.F) {
 		got := judge(w)
 
 		set := w.updated != nil && (w.old == nil || *w.old != *w.updated)
-		enforced := slices.ContainsFunc(w.guards, func(g guarding) bool { return strictness(g.mode) == 2 && !g.dryRun })
+		enforced := slices.ContainsFunc(w.guards, func(g guarding) bool { return strictness(g.mode) == strictness(v1alpha1.GuardEnforce) && !g.dryRun })
 		known := w.historyRead && slices.Contains(w.history, updated)
 		switch {
 		case !set || w.own || w.exempt || len(w.guards) == 0:
@@ -112,41 +112,4 @@ func FuzzGuardHandler(f *testing.F) {
 			t.Errorf("allowed by no rule: %+v", response)
 		}
 	})
-}
-
-// The command of a denial is one line that nothing in a user's name breaks out of.
-func FuzzAskCommand(f *testing.F) {
-	f.Add("alice", "web")
-	f.Add(`o'neill`, "web")
-	f.Fuzz(func(t *testing.T, user, name string) {
-		asked := target
-		asked.Name = name
-		command, err := askCommand("shop", asked, user)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if strings.ContainsAny(command, "\n\x00") {
-			t.Errorf("more than a line: %q", command)
-		}
-		if outside := unquoted(command); outside != "printf %s  $(date -u +%FT%T.000000Z)  | kubectl apply --server-side --force-conflicts -f -" {
-			t.Errorf("outside of the quotes: %q", outside)
-		}
-	})
-}
-
-// unquoted is what a shell sees of a command outside of single quotes; a quote escaped between two of them is inside.
-func unquoted(command string) string {
-	var outside strings.Builder
-	inside := false
-	for i := 0; i < len(command); i++ {
-		switch {
-		case command[i] == '\'':
-			inside = !inside
-		case !inside && strings.HasPrefix(command[i:], `\''`):
-			i++
-		case !inside:
-			outside.WriteByte(command[i])
-		}
-	}
-	return outside.String()
 }

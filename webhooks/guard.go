@@ -5,20 +5,19 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	admissionv1 "k8s.io/api/admission/v1"
-	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 // +kubebuilder:webhook:path=/guard-restarts,mutating=false,failurePolicy=ignore,sideEffects=None,groups=apps,resources=deployments;statefulsets;daemonsets,verbs=update,versions=v1,name=guard.kick.dev,admissionReviewVersions=v1,timeoutSeconds=2,matchPolicy=Equivalent
@@ -62,11 +61,16 @@ func (e Exemptions) cover(user authenticationv1.UserInfo) bool {
 
 // Handle implements admission.Handler.
 func (g *guard) Handle(ctx context.Context, request admission.Request) admission.Response {
+	return g.review(ctx, request, func(decision verdict, _ *edit) admission.Response { return answer(decision, request) })
+}
+
+// review judges a write and passes the verdict to respond. The edit is nil unless the deciding policy redirects.
+func (g *guard) review(ctx context.Context, request admission.Request, respond func(verdict, *edit) admission.Response) admission.Response {
 	if request.Operation != admissionv1.Update || request.SubResource != "" {
 		return admission.Allowed("")
 	}
-	kind := v1alpha1.WorkloadKind(request.Kind.Kind)
-	if !workload.Known(kind) {
+	kind := request.Kind.Kind
+	if !workload.Known(v1alpha1.WorkloadKind(kind)) {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("kind %q is no workload KICK knows", kind))
 	}
 	old, err := decodeRestartable(request.OldObject, kind)
@@ -81,23 +85,28 @@ func (g *guard) Handle(ctx context.Context, request admission.Request) admission
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
+	var change *edit
+	if deciding, _ := strictest(facts.guards); deciding.mode == v1alpha1.GuardRedirect {
+		if change, err = decodeEdit(request, stampAnnotation(old, updated)); err != nil {
+			return admission.Errored(http.StatusBadRequest, err)
+		}
+		facts.rolls, facts.declared = change.rolls(), change.declared()
+	}
 	decision := judge(facts)
 	if decision.effect == readHistory {
-		if facts.history, err = g.history(ctx, request); err != nil {
+		if facts.history, err = g.history(ctx, request, stampAnnotation(old, updated)); err != nil {
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
 		facts.historyRead = true
 		decision = judge(facts)
 	}
-	return answer(decision, old.target(), request)
+	return respond(decision, change)
 }
 
 // restartable holds the few fields of a workload that the guard needs. Decoding only these saves time when many updates arrive at once.
 type restartable struct {
-	Kind     v1alpha1.WorkloadKind `json:"kind"`
+	Kind     string `json:"kind"`
 	Metadata struct {
-		Name   string     `json:"name"`
-		UID    types.UID  `json:"uid"`
 		Labels labels.Set `json:"labels"`
 	} `json:"metadata"`
 	Spec struct {
@@ -110,7 +119,7 @@ type restartable struct {
 }
 
 // decodeRestartable decodes a workload of the given kind into a restartable.
-func decodeRestartable(raw runtime.RawExtension, kind v1alpha1.WorkloadKind) (restartable, error) {
+func decodeRestartable(raw runtime.RawExtension, kind string) (restartable, error) {
 	var seen restartable
 	if err := json.Unmarshal(raw.Raw, &seen); err != nil {
 		return seen, err
@@ -118,45 +127,47 @@ func decodeRestartable(raw runtime.RawExtension, kind v1alpha1.WorkloadKind) (re
 	if seen.Kind != "" && seen.Kind != kind {
 		return seen, fmt.Errorf("it is a %q and not the %s that is to be judged", seen.Kind, kind)
 	}
-	seen.Kind = kind
 	return seen, nil
 }
 
-// stamp is the annotation restartedAt of the Pod template, nil if there is none.
-func (r restartable) stamp() *string {
-	if value, present := r.Spec.Template.Metadata.Annotations[v1alpha1.RestartedAtAnnotation]; present {
+// stamp is an annotation of the Pod template, nil if it is absent.
+func (r restartable) stamp(annotation string) *string {
+	if value, present := r.Spec.Template.Metadata.Annotations[annotation]; present {
 		return &value
 	}
 	return nil
 }
 
-// target is how a KickRequest names the workload.
-func (r restartable) target() v1alpha1.TargetRef {
-	return v1alpha1.TargetRef{
-		APIVersion: appsv1.SchemeGroupVersion.String(), Kind: r.Kind, Name: r.Metadata.Name, UID: r.Metadata.UID,
+// stampAnnotation names the annotation by which a write restarts: restartedAt, unless only Rancher's changes.
+func stampAnnotation(old, updated restartable) string {
+	changes := func(annotation string) bool { return !ptr.Equal(old.stamp(annotation), updated.stamp(annotation)) }
+	if changes(registration.RancherAnnotation) && !changes(v1alpha1.RestartedAtAnnotation) {
+		return registration.RancherAnnotation
 	}
+	return v1alpha1.RestartedAtAnnotation
 }
 
-// history holds the values of restartedAt that revisions of the workload carry.
-func (g *guard) history(ctx context.Context, request admission.Request) ([]string, error) {
+// history holds the values of an annotation that revisions of the workload carry.
+func (g *guard) history(ctx context.Context, request admission.Request, annotation string) ([]string, error) {
 	object, _ := workload.NewObject(v1alpha1.WorkloadKind(request.Kind.Kind)) // Handle knows the kind.
 	if err := g.decoder.DecodeRaw(request.OldObject, object); err != nil {
 		return nil, fmt.Errorf("decode the old object: %w", err)
 	}
 	object.SetNamespace(request.Namespace)
 	old, _ := workload.Of(object)
-	return g.workloads.Inspect(old).Stamps(ctx)
+	return g.workloads.Inspect(old).Stamps(ctx, annotation)
 }
 
 // gather collects the facts that need no API request.
 func (g *guard) gather(ctx context.Context, request admission.Request, old, updated restartable) (write, error) {
+	annotation := stampAnnotation(old, updated)
 	facts := write{
-		old:     old.stamp(),
-		updated: updated.stamp(),
+		old:     old.stamp(annotation),
+		updated: updated.stamp(annotation),
 		own:     g.account != "" && request.UserInfo.Username == g.account,
 		exempt:  g.exempt.cover(request.UserInfo),
 
-		momentary: momentary(updated.stamp(), g.clock.Now()),
+		momentary: momentary(updated.stamp(annotation), g.clock.Now()),
 	}
 	if request.Namespace == g.namespace {
 		return facts, nil
@@ -170,20 +181,20 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 }
 
 // answer turns a verdict into an admission response.
-func answer(decision verdict, target v1alpha1.TargetRef, request admission.Request) admission.Response {
+func answer(decision verdict, request admission.Request) admission.Response {
 	response := admission.Allowed("")
-	if decision.effect != allow {
-		command, err := askCommand(request.Namespace, target, request.UserInfo.Username)
-		if err != nil {
-			return admission.Errored(http.StatusInternalServerError, err)
-		}
-		paragraphs := objection(decision, target, command)
-		if decision.effect == deny {
-			response = admission.Denied(strings.Join(paragraphs, "\n\n"))
-		} else { // A warning has one line.
-			response = response.WithWarnings(strings.Join(paragraphs, "  "))
-		}
+	switch decision.effect {
+	case deny:
+		response = admission.Denied(objection(decision) + "\n  " + command("restart", request))
+	case warn, redirect: // A stamp to redirect gets here only if the redirector has failed.
+		response = response.WithWarnings(objection(decision) + " " + command("restart", request))
+	default:
 	}
+	return audited(response, decision)
+}
+
+// audited adds the rule and the policy of a verdict for the audit log.
+func audited(response admission.Response, decision verdict) admission.Response {
 	response.AuditAnnotations = map[string]string{auditRule: string(decision.rule)}
 	if decision.policy != "" {
 		response.AuditAnnotations[auditPolicy] = decision.policy

@@ -12,6 +12,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
+var target = v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: v1alpha1.Deployment, Name: "web", UID: "u-1"}
+
 var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
 func micro(at time.Time) metav1.MicroTime { return metav1.NewMicroTime(at) }

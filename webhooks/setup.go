@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
+	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/report"
 	"github.com/kick-dev/kick/webhooks/registration"
@@ -52,6 +53,11 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		return fmt.Errorf("register the metrics: %w", err)
 	}
 	workloads := &workload.Client{Cache: mgr.GetCache(), Live: mgr.GetAPIReader()}
+	stored := ledger.Follower{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
+	restarts := &guard{
+		decoder: admission.NewDecoder(mgr.GetScheme()), policies: mgr.GetCache(), workloads: workloads, clock: options.Clock,
+		namespace: options.Namespace, account: options.account(), exempt: options.Exempt,
+	}
 	for _, hook := range []struct {
 		name, path string
 		handler    admission.Handler
@@ -62,14 +68,13 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		{registration.KickRequest, kickRequestPath, admission.WithValidator(mgr.GetScheme(), &kickRequestValidator{
 			workloads: workloads, reviews: mgr.GetClient(), clock: options.Clock, account: options.account(),
 		})},
-		{registration.Guard, guardPath, verdictsOnly{sight: options.Sight, next: &guard{
-			decoder: admission.NewDecoder(mgr.GetScheme()), policies: mgr.GetCache(), workloads: workloads, clock: options.Clock,
-			namespace: options.Namespace, account: options.account(), exempt: options.Exempt,
-		}}},
+		{registration.Guard, guardPath, verdictsOnly{sight: options.Sight, next: restarts}},
+		{registration.Redirect, redirectPath, verdictsOnly{sight: options.Sight, next: &redirector{guard: restarts, ledger: stored}}},
+		{registration.Sources, sourcesPath, &sourcesTeller{workloads: workloads, ledger: stored}},
 	} {
 		counted := &counted{webhook: hook.name, next: hook.handler, counts: counts, clock: clock.RealClock{}}
 		var served http.Handler = &admission.Webhook{Handler: counted}
-		if hook.name == registration.Guard {
+		if _, failsOpen := hook.handler.(verdictsOnly); failsOpen {
 			served = answerable(served)
 		}
 		mgr.GetWebhookServer().Register(hook.path, served)

@@ -19,6 +19,8 @@ type write struct {
 	own, exempt bool
 	// momentary is true if the value is the current time, as kubectl writes it. No revision carries such a value yet.
 	momentary bool
+	// rolls is true if the Pod template changes in more than the stamp. declared is true if the stamp comes from an applied manifest.
+	rolls, declared bool
 	// guards are the policies that select the workload.
 	guards []guarding
 	// history holds the values that revisions of the workload carry. It is read only where the verdict depends on it.
@@ -50,6 +52,10 @@ const (
 	ruleNotGuarded rule = "NotGuarded"
 	// ruleKnownRevision: a revision of the workload carries the value; this is how a rollback writes.
 	ruleKnownRevision rule = "KnownRevision"
+	// ruleNewTemplate: under Redirect, the write replaces the Pods even without its stamp.
+	ruleNewTemplate rule = "NewTemplate"
+	// ruleDeclared: under Redirect, a manifest holds the stamp. Without the stamp the workload would differ from its manifest for good.
+	ruleDeclared rule = "Declared"
 	// ruleForeignRestart: none of the above. Somebody restarts a workload that KICK manages.
 	ruleForeignRestart rule = "ForeignRestart"
 )
@@ -61,6 +67,8 @@ const (
 	allow effect = iota
 	warn
 	deny
+	// redirect replaces the stamp by a wish.
+	redirect
 	// readHistory asks the caller to read the history and call judge again.
 	readHistory
 )
@@ -90,10 +98,24 @@ func judge(w write) verdict {
 		return verdict{effect: readHistory}
 	case slices.Contains(w.history, *w.updated):
 		return verdict{rule: ruleKnownRevision, guarding: deciding}
+	default:
+		return judgeForeign(w, deciding)
+	}
+}
+
+// judgeForeign applies the deciding policy to a foreign restart.
+func judgeForeign(w write, deciding guarding) verdict {
+	switch {
 	case deciding.mode == v1alpha1.GuardWarn:
 		return verdict{effect: warn, rule: ruleForeignRestart, guarding: deciding}
-	default:
+	case deciding.mode != v1alpha1.GuardRedirect:
 		return verdict{effect: deny, rule: ruleForeignRestart, guarding: deciding}
+	case w.rolls:
+		return verdict{rule: ruleNewTemplate, guarding: deciding}
+	case w.declared:
+		return verdict{effect: deny, rule: ruleDeclared, guarding: deciding}
+	default:
+		return verdict{effect: redirect, rule: ruleForeignRestart, guarding: deciding}
 	}
 }
 
@@ -150,8 +172,10 @@ func strictness(mode v1alpha1.GuardMode) int {
 		return 0
 	case v1alpha1.GuardWarn:
 		return 1
-	default:
+	case v1alpha1.GuardRedirect:
 		return 2
+	default:
+		return 3
 	}
 }
 
@@ -165,8 +189,12 @@ func guardsOf(policies []v1alpha1.KickPolicy, old, updated labels.Set) []guardin
 			continue
 		}
 		spec := &policies[i].Spec
+		mode := spec.Guard
+		if mode == v1alpha1.GuardRedirect && !parsed.SelectsWorkload(updated) {
+			mode = v1alpha1.GuardEnforce // The policy could not make the restart any more.
+		}
 		guards = append(guards, guarding{
-			policy: policies[i].Name, mode: spec.Guard, suspended: spec.Suspend, dryRun: spec.DryRun,
+			policy: policies[i].Name, mode: mode, suspended: spec.Suspend, dryRun: spec.DryRun,
 		})
 	}
 	return guards

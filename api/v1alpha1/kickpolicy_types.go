@@ -44,9 +44,10 @@ type KickPolicySpec struct {
 	Restart Restart `json:"restart,omitzero"`
 
 	// guard applies when somebody other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the Pod template of a
-	// selected workload. Enforce refuses the write and explains how to ask KICK for a restart. Warn allows the write with a warning.
-	// Off allows the write. Every mode allows removing the annotation, and returning to the value of an existing revision (kubectl
-	// rollout undo). In YAML, "Off" needs its quotes.
+	// selected workload. Enforce refuses the write and explains how to ask KICK for a restart. Redirect takes the annotation out of the
+	// write, and KICK restarts the workload in the writer's name when its policies permit. Warn allows the write with a warning. Off
+	// allows the write. Every mode allows removing the annotation, and returning to the value of an existing revision (kubectl rollout
+	// undo). In YAML, "Off" needs its quotes.
 	//
 	// +optional
 	// +kubebuilder:default=Enforce
@@ -55,13 +56,15 @@ type KickPolicySpec struct {
 
 // GuardMode says how the webhook answers when somebody other than KICK restarts a managed workload.
 //
-// +kubebuilder:validation:Enum=Enforce;Warn;Off
+// +kubebuilder:validation:Enum=Enforce;Redirect;Warn;Off
 type GuardMode string
 
 // The modes of the guard.
 const (
 	// GuardEnforce refuses the restart.
 	GuardEnforce GuardMode = "Enforce"
+	// GuardRedirect hands the restart to KICK.
+	GuardRedirect GuardMode = "Redirect"
 	// GuardWarn allows the restart with a warning.
 	GuardWarn GuardMode = "Warn"
 	// GuardOff allows the restart.

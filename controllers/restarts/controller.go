@@ -108,6 +108,9 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	if err != nil {
 		return ctrl.Result{}, err
 	}
+	if moving, err := c.takeWish(ctx, target, present); moving || err != nil {
+		return ctrl.Result{}, err
+	}
 
 	known := c.memory.recall(key)
 	p := &pass{Controller: c, gathering: c.Gatherer.Begin(target), attempts: known.notes.attempts}

@@ -35,18 +35,22 @@ func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, dela
 		c.WakeAfter(delay, target.Key)
 		return nil
 	}
-	name := nameOf(target.Key)
-	created := &v1alpha1.KickRequest{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: name.Namespace, Name: name.Name, OwnerReferences: []metav1.OwnerReference{target.OwnerReference()},
-		},
-		Spec: v1alpha1.KickRequestSpec{TargetRef: target.TargetRef()},
-	}
+	created := newRequest(target)
 	if err := c.Client.Create(ctx, created); err != nil {
 		return fmt.Errorf("create the request of workload %s: %w", target.Key, err)
 	}
 	c.wrote(created)
 	return nil
+}
+
+func newRequest(target *workload.Workload) *v1alpha1.KickRequest {
+	name := nameOf(target.Key)
+	return &v1alpha1.KickRequest{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: name.Namespace, Name: name.Name, OwnerReferences: []metav1.OwnerReference{target.OwnerReference()},
+		},
+		Spec: v1alpha1.KickRequestSpec{TargetRef: target.TargetRef()},
+	}
 }
 
 func nameOf(key workload.Key) types.NamespacedName {

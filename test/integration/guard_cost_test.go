@@ -14,11 +14,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// guardCalls counts, by the API server's own metrics, how often it has called the guard.
+// guardCalls counts, by the API server's own metrics, how often it has called the guard and the redirector.
 func guardCalls(ctx context.Context) int {
 	GinkgoHelper()
 	text := kubectl(ctx, "get", "--raw", "/metrics")
-	return total(text, `apiserver_admission_webhook_request_total\{[^}]*name="(?:guard|rollback).kick.dev"[^}]*\}`)
+	return total(text, `apiserver_admission_webhook_request_total\{[^}]*name="(?:guard|rollback|redirect).kick.dev"[^}]*\}`)
 }
 
 // guardAnswers counts, by KICK's metrics, how often its replicas have answered as the guard.
@@ -65,7 +65,7 @@ var _ = Describe("The guard", func() {
 		Expect(guardCalls(ctx)).To(Equal(asked))
 		Expect(guardAnswers(ctx)).To(Equal(answered))
 		Expect(k8s.Patch(ctx, copyOf(w), restartPatch("x"))).NotTo(Succeed())
-		Eventually(guardCalls).WithContext(ctx).Should(Equal(asked + 1))
+		Eventually(guardCalls).WithContext(ctx).Should(Equal(asked + 2))
 		Expect(guardAnswers(ctx)).To(Equal(answered + 1))
 	}, NodeTimeout(patience*3))
 
@@ -84,7 +84,7 @@ var _ = Describe("The guard", func() {
 		hanging := scaled(ctx, w, lasting(200, 1000))
 		Expect(guardCalls(ctx)).To(Equal(asked))
 		Expect(k8s.Patch(ctx, copyOf(w), restartPatch("x"), client.DryRunAll)).To(Succeed(), "a guard that hangs keeps nobody out")
-		Eventually(guardCalls).WithContext(ctx).Should(Equal(asked + 1))
+		Eventually(guardCalls).WithContext(ctx).Should(Equal(asked + 2))
 		AddReportEntry("to scale while it answers", answering)
 		AddReportEntry("to scale while it hangs", hanging)
 		for _, process := range running {

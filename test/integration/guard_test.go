@@ -55,7 +55,7 @@ var _ = Describe("The guard", func() {
 				err := restart(ctx, managed)
 				Expect(err).To(HaveOccurred(), name)
 				Expect(err).To(MatchError(And(ContainSubstring(`admission webhook "guard.kick.dev" denied the request`),
-					ContainSubstring("KickPolicy managed"), ContainSubstring("kubectl apply"))), name)
+					ContainSubstring("KickPolicy managed"), ContainSubstring("kubectl kick restart"))), name)
 				Expect(restart(ctx, free)).To(Succeed(), name)
 			}
 			Expect(k8s.Patch(ctx, copyOf(managed), restartPatch("dry"), client.DryRunAll)).
@@ -131,7 +131,7 @@ var _ = Describe("The guard", func() {
 		Eventually(func(g Gomega) {
 			warned.texts = nil
 			g.Expect(clientOf(config).Patch(ctx, copyOf(w), restartPatch("loud"), client.DryRunAll)).To(Succeed())
-			g.Expect(warned.texts).To(ConsistOf(And(ContainSubstring("KickPolicy everything"), ContainSubstring("kubectl apply"))))
+			g.Expect(warned.texts).To(ConsistOf(And(ContainSubstring("KickPolicy everything"), ContainSubstring("kubectl kick restart"))))
 		}).WithContext(ctx).MustPassRepeatedly(4).Should(Succeed())
 		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Guard = v1alpha1.GuardOff })
 		Eventually(func(g Gomega) {

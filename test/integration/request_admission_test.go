@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -112,45 +111,7 @@ var _ = Describe("A request for a restart by hand", func() {
 		again.Spec.Manual.Override = false
 		Expect(alice.Patch(ctx, again, client.MergeFrom(asked))).To(Succeed())
 	}, NodeTimeout(patience))
-
-	It("is made by the very command that a denial gives, the first time and again", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		w := statefulSet(namespace, "db")
-		create(ctx, everything(namespace), w)
-		guarded(ctx, w)
-		for range 2 {
-			_, denial := bed.Kubectl(ctx, "rollout", "restart", "statefulset/db", "-n", namespace)
-			Expect(denial).To(HaveOccurred())
-			begin := time.Now().Truncate(time.Second)
-			output, err := shell(ctx, commandIn(denial.Error()))
-			Expect(err).NotTo(HaveOccurred(), output)
-			Expect(output).To(ContainSubstring("kickrequest.kick.dev/statefulset-db serverside-applied"))
-			asked := existingRequest(ctx, w)
-			Expect(asked.Spec.Manual).NotTo(BeNil())
-			Expect(asked.Spec.Manual.RequestedBy).To(Equal("admin"))
-			Expect(asked.Spec.Manual.RequestedAt.Time).To(BeTemporally(">=", begin))
-			Expect(asked.Spec.Manual.Override).To(BeFalse())
-			nextSecond()
-		}
-		_, denial := bed.Kubectl(ctx, "rollout", "restart", "statefulset/db", "-n", namespace)
-		output, err := shell(ctx, strings.Replace(commandIn(denial.Error()), `"override":false`, `"override":true`, 1))
-		Expect(err).NotTo(HaveOccurred(), output)
-		asked := existingRequest(ctx, w)
-		Expect(asked.Spec.Manual.Override).To(BeTrue())
-	}, NodeTimeout(patience))
 })
-
-// commandIn is the command that a denial gives: the line that begins with it.
-func commandIn(denial string) string {
-	GinkgoHelper()
-	for line := range strings.Lines(denial) {
-		if strings.HasPrefix(line, "printf ") {
-			return line
-		}
-	}
-	Fail("no command in " + denial)
-	return ""
-}
 
 // shell runs a command as the administrator does at a prompt.
 func shell(ctx context.Context, command string) (string, error) {

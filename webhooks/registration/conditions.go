@@ -22,6 +22,17 @@ const (
 	// Guard and Rollback register one handler twice. While KICK is down, the failure policy may refuse restarts but never rollbacks.
 	Guard    = "guard.kick.dev"
 	Rollback = "rollback.kick.dev"
+	// Redirect and Sources are the mutating webhooks.
+	Redirect = "redirect.kick.dev"
+	Sources  = "sources.kick.dev"
+)
+
+const (
+	// RancherAnnotation is the annotation of the Pod template by which Rancher's Redeploy restarts a workload.
+	RancherAnnotation = "cattle.io/timestamp"
+	// SourcesAnnotation asks how far KICK has read the sources of a workload, in a dry run of its request. The webhook Sources sets
+	// the value to the answer.
+	SourcesAnnotation = "kick.dev/sources"
 )
 
 // MatchConditions returns the conditions of the webhook of that name. The account is the user name of KICK's own service
@@ -36,6 +47,14 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 		return []admissionregistrationv1.MatchCondition{notBy(account), restartWritten(), noRollback()}
 	case Rollback:
 		return []admissionregistrationv1.MatchCondition{notBy(account), rollback()}
+	case Redirect:
+		return []admissionregistrationv1.MatchCondition{
+			notBy(account), {Name: "stamp-written", Expression: written(v1alpha1.RestartedAtAnnotation) + " || " + written(RancherAnnotation)},
+		}
+	case Sources:
+		return []admissionregistrationv1.MatchCondition{{
+			Name: "sources-asked", Expression: fmt.Sprintf("object.?metadata.?annotations[?%q].hasValue() && request.dryRun", SourcesAnnotation),
+		}}
 	default:
 		return nil
 	}
@@ -44,7 +63,7 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 // NamespaceSelector keeps the guard out of the excluded namespaces, and out of the namespaces that the cluster and KICK need
 // to recover. It is nil for the webhooks of KICK's own kinds.
 func NamespaceSelector(webhook, ownNamespace string, excluded ...string) *metav1.LabelSelector {
-	if webhook != Guard && webhook != Rollback {
+	if webhook != Guard && webhook != Rollback && webhook != Redirect {
 		return nil
 	}
 	return &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{
@@ -87,12 +106,14 @@ var (
 
 const annotation = "%s.?spec.?template.?metadata.?annotations[?%q]"
 
-// restartWritten matches if the annotation is added or changed, even to the empty value.
+// written matches if an annotation of the Pod template is added or changed, even to the empty value.
+func written(key string) string {
+	value := fmt.Sprintf(annotation, "object", key)
+	return value + ".hasValue() && " + value + " != " + fmt.Sprintf(annotation, "oldObject", key)
+}
+
 func restartWritten() admissionregistrationv1.MatchCondition {
-	return admissionregistrationv1.MatchCondition{
-		Name:       "restart-written",
-		Expression: stamp + ".hasValue() && " + stamp + " != " + formerStamp,
-	}
+	return admissionregistrationv1.MatchCondition{Name: "restart-written", Expression: written(v1alpha1.RestartedAtAnnotation)}
 }
 
 // rollback matches if an earlier date replaces a later one, as when an old revision comes back. It compares texts, because

@@ -6,14 +6,12 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// Stamps returns the values of restartedAt in the workload's own revisions, from any writer. It skips unreadable revisions.
-func (i *Inspection) Stamps(ctx context.Context) ([]string, error) {
+// Stamps returns the values of a template annotation in the workload's own revisions, from any writer. It skips unreadable revisions.
+func (i *Inspection) Stamps(ctx context.Context, annotation string) ([]string, error) {
 	if i.workload.kind.replicaSets {
-		return i.replicaSetStamps(ctx)
+		return i.replicaSetStamps(ctx, annotation)
 	}
 	var list appsv1.ControllerRevisionList
 	if err := i.list(ctx, &list); err != nil {
@@ -22,19 +20,19 @@ func (i *Inspection) Stamps(ctx context.Context) ([]string, error) {
 	var stamps []string
 	for j := range list.Items {
 		if metav1.IsControlledBy(&list.Items[j], i.workload.object) {
-			stamps = appendStamp(stamps, recorded(list.Items[j].Data.Raw))
+			stamps = appendStamp(stamps, annotation, recorded(list.Items[j].Data.Raw))
 		}
 	}
 	return stamps, nil
 }
 
-func (i *Inspection) replicaSetStamps(ctx context.Context) ([]string, error) {
+func (i *Inspection) replicaSetStamps(ctx context.Context, annotation string) ([]string, error) {
 	if err := i.listReplicaSets(ctx); err != nil {
 		return nil, err
 	}
 	var stamps []string
 	for j := range i.replicaSets {
-		stamps = appendStamp(stamps, i.replicaSets[j].Spec.Template.Annotations)
+		stamps = appendStamp(stamps, annotation, i.replicaSets[j].Spec.Template.Annotations)
 	}
 	return stamps, nil
 }
@@ -56,8 +54,8 @@ func recorded(data []byte) map[string]string {
 	return patch.Spec.Template.Metadata.Annotations
 }
 
-func appendStamp(stamps []string, annotations map[string]string) []string {
-	if stamp, stamped := annotations[v1alpha1.RestartedAtAnnotation]; stamped {
+func appendStamp(stamps []string, annotation string, annotations map[string]string) []string {
+	if stamp, stamped := annotations[annotation]; stamped {
 		stamps = append(stamps, stamp)
 	}
 	return stamps

@@ -35,7 +35,7 @@ type operation struct {
 	Value any    `json:"value"`
 }
 
-// Stamp writes value to the annotation restartedAt of the Pod template. This is KICK's only write to a workload. Preconditions bind the
+// Stamp writes value to the annotation restartedAt of the Pod template. This is KICK's only write to a template. Preconditions bind the
 // patch to the judged object. Stamp tolerates a change such as scaling, and returns ErrMoved if the template changed or the workload was
 // paused or recreated. For a cached workload, every field that a decision reads has to be unchanged.
 func (c *Client) Stamp(ctx context.Context, judged *Workload, value string) error {

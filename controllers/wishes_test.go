@@ -1,0 +1,59 @@
+package controllers
+
+import (
+	"errors"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/wish"
+)
+
+// redirected is a shop in which admission has just stored a wish of alice on the Deployment web.
+func redirected(t *testing.T) *shop {
+	t.Helper()
+	s := newShop(t, 0, "web")
+	s.must(s.observe(db))
+	web := s.deployment("web")
+	text, err := wish.New("alice", "now", s.clock.Now()).Sign(s.Ledger.Key().Secret, web.UID)
+	web.Annotations = map[string]string{wish.Annotation: text}
+	s.must(err, s.client.Update(t.Context(), web))
+	return s
+}
+
+func TestAWishSurvivesACrashAtEachWrite(t *testing.T) {
+	for _, written := range []string{"deployment-web", "web"} {
+		for _, stored := range []bool{false, true} {
+			s := redirected(t)
+			s.refuse = func(_, name string) error { return map[string]error{written: errors.New("crashed")}[name] }
+			if stored {
+				s.refuse, s.lose = nothing, s.refuse
+			}
+			if s.try("web") == nil {
+				t.Fatalf("%s was not written", written)
+			}
+			s.refuse, s.lose = nothing, nothing
+			s.lead(0)
+			s.must(s.try("web"), s.try("web"))
+			manual, left := get(s, "deployment-web", &v1alpha1.KickRequest{}).Spec.Manual, s.deployment("web").Annotations
+			if manual == nil || manual.RequestedBy != "alice" || len(left) > 0 || len(s.stamped("web")) != 1 {
+				t.Errorf("a crash at %s, stored %t: asked %+v, annotations %v, stamped %v", written, stored, manual, left, s.stamped("web"))
+			}
+		}
+	}
+}
+
+func TestAWishThatCannotBeRemovedDoesNotHoldUpItsRequest(t *testing.T) {
+	s := redirected(t)
+	s.refuse = func(call, name string) error {
+		if call == toStamp && name == "web" {
+			return apierrors.NewBadRequest("no writes today")
+		}
+		return nil
+	}
+	s.must(s.try("web"), s.try("web"))
+	if got := s.decide("web"); got != v1alpha1.ReasonRestartDenied {
+		t.Errorf("the request shows %s", got)
+	}
+}

@@ -1,0 +1,73 @@
+package webhooks
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/wish"
+)
+
+// +kubebuilder:webhook:path=/redirect-restarts,mutating=true,failurePolicy=ignore,sideEffects=None,groups=apps,resources=deployments;statefulsets;daemonsets,verbs=update,versions=v1,name=redirect.kick.dev,admissionReviewVersions=v1,timeoutSeconds=2,matchPolicy=Equivalent
+
+// redirectPath is where the API server finds the redirector.
+const redirectPath = "/redirect-restarts"
+
+// redirector replaces a foreign stamp by a wish. It refuses nothing: the guard judges the writes that keep their stamp.
+type redirector struct {
+	guard  *guard
+	ledger ledger.Follower
+}
+
+// Handle implements admission.Handler.
+func (r *redirector) Handle(ctx context.Context, written admission.Request) admission.Response {
+	return r.guard.review(ctx, written, func(decision verdict, change *edit) admission.Response {
+		if decision.effect != redirect {
+			return admission.Allowed("")
+		}
+		response, err := r.redirect(ctx, written, change)
+		if err != nil {
+			return admission.Errored(http.StatusInternalServerError, err)
+		}
+		response.Warnings = append(response.Warnings,
+			fmt.Sprintf("KICK restarts this when %s permits. Follow it with: %s", decision.named(), command("wait", written)))
+		return audited(response, decision)
+	})
+}
+
+func (r *redirector) redirect(ctx context.Context, written admission.Request, change *edit) (admission.Response, error) {
+	present, uid := &v1alpha1.KickRequest{}, change.old.GetUID()
+	name := client.ObjectKey{Namespace: written.Namespace, Name: request.Name(v1alpha1.WorkloadKind(written.Kind.Kind), written.Name)}
+	if err := r.guard.workloads.Live.Get(ctx, name, present); client.IgnoreNotFound(err) != nil {
+		return admission.Response{}, fmt.Errorf("get request %s: %w", name, err)
+	}
+	var warnings []string
+	carried := change.old.GetAnnotations()[wish.Annotation]
+	switch asked := wish.New(written.UserInfo.Username, change.stamp(), r.guard.clock.Now()); {
+	case present.Spec.TargetRef.UID == uid && asked.Repeats(present):
+		warnings = append(warnings, "this value of "+change.annotation+" was written before, and asks for no further restart")
+	case !ptr.Deref(written.DryRun, false): // A tool that compares by a dry run would take a wish for drift.
+		key, err := r.ledger.Key(ctx)
+		if err != nil {
+			return admission.Response{}, err
+		}
+		if carried, err = asked.Sign(key.Secret, uid); err != nil {
+			return admission.Response{}, fmt.Errorf("sign the restart: %w", err)
+		}
+	}
+	changed, err := change.withoutStamp()
+	if err != nil {
+		return admission.Response{}, err
+	}
+	if carried != "" {
+		annotate(changed, wish.Annotation, carried)
+	}
+	return patched(written, changed).WithWarnings(warnings...), nil
+}

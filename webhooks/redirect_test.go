@@ -1,0 +1,103 @@
+package webhooks
+
+import (
+	"encoding/json"
+	"testing"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/core/fingerprint"
+	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/internal/report"
+)
+
+func TestRedirectTakesOnlyPlainRestarts(t *testing.T) {
+	redirecting := with(enforcing("web"), mode(v1alpha1.GuardRedirect))
+	beside := func(other v1alpha1.GuardMode) func(*write) {
+		return func(w *write) { w.guards = append(w.guards, with(enforcing("all"), mode(other))) }
+	}
+	for name, tc := range map[string]struct {
+		edit   func(*write)
+		effect effect
+		rule   rule
+	}{
+		"a restart":                   {func(*write) {}, redirect, ruleForeignRestart},
+		"a rollback":                  {func(w *write) { w.updated = new("0") }, allow, ruleKnownRevision},
+		"an exempt user":              {func(w *write) { w.exempt = true }, allow, ruleExempt},
+		"a new image":                 {func(w *write) { w.rolls = true }, allow, ruleNewTemplate},
+		"a manifest":                  {func(w *write) { w.declared = true }, deny, ruleDeclared},
+		"a manifest with a new image": {func(w *write) { w.declared, w.rolls = true, true }, allow, ruleNewTemplate},
+		"a suspended policy":          {func(w *write) { suspended(&w.guards[0]) }, redirect, ruleForeignRestart},
+		"a dry policy":                {func(w *write) { dry(&w.guards[0]) }, warn, ruleForeignRestart},
+		"beside Enforce":              {beside(v1alpha1.GuardEnforce), deny, ruleForeignRestart},
+		"beside Warn":                 {beside(v1alpha1.GuardWarn), redirect, ruleForeignRestart},
+		"beside Off":                  {beside(v1alpha1.GuardOff), redirect, ruleForeignRestart},
+	} {
+		w := foreign(func(w *write) { w.guards = []guarding{redirecting} })
+		tc.edit(&w)
+		if got := judge(w); got.effect != tc.effect || got.rule != tc.rule {
+			t.Errorf("%s: %+v, want effect %d by %s", name, got, tc.effect, tc.rule)
+		}
+	}
+}
+
+func newRedirector(t *testing.T, objects ...client.Object) *redirector {
+	t.Helper()
+	policy := managing()
+	policy.Spec.Guard = v1alpha1.GuardRedirect
+	g := newGuard(t, interceptor.Funcs{}, append(objects, policy)...)
+	return &redirector{guard: g, ledger: ledger.Follower{Live: g.workloads.Live, Namespace: g.namespace}}
+}
+
+func TestARedirectedWriteKeepsItsOtherChangesAndPassesASecondCall(t *testing.T) {
+	const stamp = `"f:template":{"f:metadata":{"f:annotations":{"f:kubectl.kubernetes.io/restartedAt":{}}}}`
+	owner := func(name, fields string) metav1.ManagedFieldsEntry {
+		return metav1.ManagedFieldsEntry{Manager: name, Operation: "Update", FieldsV1: metav1.NewFieldsV1(`{"f:spec":{` + fields + `}}`)}
+	}
+	key := make([]byte, fingerprint.KeySize)
+	r := newRedirector(t, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: ledger.KeySecret}, Data: map[string][]byte{"key": key}})
+	old, updated, want := stamped(new("KICK's")), stamped(new("now")), stamped(new("KICK's"))
+	updated.Spec.Replicas, want.Spec.Replicas = new(int32(3)), new(int32(3))
+	old.ManagedFields = []metav1.ManagedFieldsEntry{owner("kick", stamp), owner("helm", `"f:replicas":{}`)}
+	updated.ManagedFields = []metav1.ManagedFieldsEntry{owner("kubectl", `"f:replicas":{},`+stamp)}
+	want.ManagedFields = []metav1.ManagedFieldsEntry{owner("kick", stamp), owner("kubectl", `"f:replicas":{}`)}
+
+	request := update(t, old, updated)
+	patch, err := jsonpatch.DecodePatch(encode(t, r.Handle(t.Context(), request).Patches).Raw)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if request.Object.Raw, err = patch.Apply(request.Object.Raw); err != nil {
+		t.Fatal(err)
+	}
+	got := &appsv1.Deployment{}
+	if err := json.Unmarshal(request.Object.Raw, got); err != nil {
+		t.Fatal(err)
+	}
+	if asked := wish.In(got.Annotations); asked.By != "alice" || !asked.Genuine(key, old.UID) {
+		t.Errorf("the wish is %+v", asked)
+	}
+	got.Annotations = nil
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("stored (-want +got):\n%s", diff)
+	}
+	if again := r.Handle(t.Context(), request); verdictOf(again) != report.AdmissionAllowed || len(again.Patches) > 0 {
+		t.Errorf("a second call answers %+v", again)
+	}
+}
+
+func TestARestartThatCannotBeSignedPassesWithAWarning(t *testing.T) {
+	r := newRedirector(t)
+	first, second := verdictOf(r.Handle(t.Context(), restart(t))), verdictOf(r.guard.Handle(t.Context(), restart(t)))
+	if first != report.AdmissionFailed || second != report.AdmissionWarned {
+		t.Errorf("the redirector has %s, and the guard has %s", first, second)
+	}
+}

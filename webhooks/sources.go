@@ -1,0 +1,65 @@
+package webhooks
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/webhooks/registration"
+)
+
+// +kubebuilder:webhook:path=/tell-sources,mutating=true,failurePolicy=fail,sideEffects=None,groups=kick.dev,resources=kickrequests,verbs=create;update,versions=v1alpha1,name=sources.kick.dev,admissionReviewVersions=v1,timeoutSeconds=10,matchPolicy=Equivalent
+
+// sourcesPath is where the API server finds the sourcesTeller.
+const sourcesPath = "/tell-sources"
+
+// sourcesTeller tells kubectl kick wait how far KICK has read the sources of a workload. It answers in a dry run of the workload's
+// request, so the user needs no right to Secrets or to the ledger.
+type sourcesTeller struct {
+	workloads *workload.Client
+	ledger    ledger.Follower
+}
+
+// Handle implements admission.Handler.
+func (t *sourcesTeller) Handle(ctx context.Context, request admission.Request) admission.Response {
+	asked, answered := &v1alpha1.KickRequest{}, &unstructured.Unstructured{}
+	if err := errors.Join(json.Unmarshal(request.Object.Raw, asked), answered.UnmarshalJSON(request.Object.Raw)); err != nil {
+		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the object: %w", err))
+	}
+	target := asked.Spec.TargetRef
+	text, err := t.readings(ctx, workload.Key{Namespace: request.Namespace, Kind: target.Kind, Name: target.Name})
+	if err != nil {
+		return admission.Errored(http.StatusInternalServerError, err)
+	}
+	annotate(answered, registration.SourcesAnnotation, string(text))
+	return patched(request, answered)
+}
+
+// readings reads from the API server, because the caller may have changed a source a moment ago.
+func (t *sourcesTeller) readings(ctx context.Context, key workload.Key) ([]byte, error) {
+	target, err := t.workloads.Read(ctx, key)
+	if target == nil {
+		return nil, err
+	}
+	records, err := t.ledger.Snapshot(ctx, key.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	live := t.workloads.Live
+	scopes := &facts.Scopes{Cache: live, Sources: &source.Reader{Cache: live}, Records: records, Reserved: t.ledger.Namespace}
+	readings, err := scopes.Readings(ctx, target)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(readings)
+}
