@@ -1,8 +1,11 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,7 +13,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
 	watchtools "k8s.io/client-go/tools/watch"
 	"k8s.io/client-go/util/retry"
@@ -18,72 +20,115 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
 // restartOptions are the flags of the command restart.
 type restartOptions struct {
-	reason         string
-	override, wait bool
-	timeout        time.Duration
+	reason, selector              string
+	all, override, wait, withdraw bool
+	timeout                       time.Duration
 }
 
 func newRestart(c *connection) *cobra.Command {
 	var options restartOptions
 	cmd := &cobra.Command{
-		Use:   "restart KIND/NAME",
-		Short: "Ask KICK to restart a workload",
-		Long: "Asks KICK for a restart, in your name. Quiet period and minimum interval do not hold it back; closed windows and\n" +
-			"GitOps do, unless --override is set, which takes the right to override kickrequests. A suspended or dry policy, a\n" +
-			"missing source and the limits on concurrent restarts hold it back in any case.",
-		Example: "  kubectl kick restart deployment/web --reason \"new licence\" --wait",
-		Args:    cobra.RangeArgs(1, 2),
-		RunE:    c.withWorkload(func(ctx context.Context, s *session, key workload.Key) error { return s.restart(ctx, key, options) }),
+		Use:   "restart (KIND/NAME... | KIND[,KIND] [NAME...] | -l SELECTOR | --all)",
+		Short: "Ask KICK to restart workloads",
+		Long: "Asks KICK for restarts in your name, and says when each will run. Closed windows and GitOps hold a restart back,\n" +
+			"unless --override is set, which takes the right to override kickrequests. A suspended or dry policy, a missing source\n" +
+			"and the limits on concurrent restarts hold it back in any case. A kind without names means all workloads of the kind.",
+		Example: "  kubectl kick restart deployment/web --reason \"new licence\" --wait\n" +
+			"  kubectl kick restart deploy,sts -l team=shop\n" +
+			"  kubectl kick restart --all --withdraw",
+		Args: func(_ *cobra.Command, arguments []string) error {
+			_, err := parseSelection("", arguments, options.selector, options.all)
+			return err
+		},
+		RunE: c.withSession(func(ctx context.Context, s *session, arguments []string) error {
+			switch chosen, err := parseSelection(s.namespace, arguments, options.selector, options.all); {
+			case err != nil:
+				return err
+			case !options.withdraw:
+				return s.restart(ctx, chosen, options)
+			case options.override || options.wait || options.reason != "":
+				return errors.New("--withdraw asks for no restart: leave out --override, --reason and --wait")
+			default:
+				return s.withdraw(ctx, chosen)
+			}
+		}),
 	}
 	flags := cmd.Flags()
+	flags.StringVarP(&options.selector, "selector", "l", "", "Choose the managed workloads with these labels")
+	flags.BoolVar(&options.all, "all", false, "Choose all managed workloads of the namespace")
 	flags.StringVar(&options.reason, "reason", "", "The reason to record with the restart")
 	flags.BoolVar(&options.override, "override", false, "Do not wait for closed windows and GitOps")
-	flags.BoolVar(&options.wait, "wait", false, "Wait until the restart is live, and fail if it fails")
+	flags.BoolVar(&options.withdraw, "withdraw", false, "Take back restarts by hand that have not begun")
+	flags.BoolVar(&options.wait, "wait", false, "Wait until the restarts are live, and fail if one fails")
 	flags.DurationVar(&options.timeout, "timeout", 0, "With --wait, how long to wait; 0 for as long as it takes")
 	return cmd
 }
 
-func (s *session) restart(ctx context.Context, key workload.Key, options restartOptions) error {
-	target, err := s.workload(ctx, key)
-	if err != nil {
-		return err
-	}
-	scope, err := s.scopes().Of(ctx, target)
-	if err != nil {
-		return err
-	}
-	if !scope.Managed() {
-		return fmt.Errorf("%s is not managed: no KickPolicy of namespace %s selects it, so KICK does not restart it; "+
-			"`kubectl rollout restart` does", shown(key.Kind, key.Name), key.Namespace)
-	}
+func (s *session) restart(ctx context.Context, chosen selection, options restartOptions) error {
 	// A user who may not read KICK's Deployment may still ask for a restart.
-	if installed, err := s.installation(ctx); err == nil && !installed.watches(key.Namespace) {
-		return notWatched(key.Namespace)
+	installed, err := s.installation(ctx)
+	if err == nil && !installed.watches(s.namespace) {
+		return notWatched(s.namespace)
+	}
+	restarts, failures := s.askAll(ctx, chosen, options)
+	if options.wait {
+		var cancel context.CancelFunc
+		ctx, cancel = watchtools.ContextWithOptionalTimeout(ctx, max(options.timeout, 0))
+		defer cancel()
+	}
+	deadline, hint := s.now().Add(answerPatience), options.override && apierrors.IsInvalid(failures)
+	for _, a := range restarts {
+		text, overridable := a.prospect(s.answered(ctx, a.request, deadline), s.now())
+		s.say("%s: asked for a restart (kickrequest/%s); %s", a.name(), a.request.Name, text)
+		hint = hint || overridable
+	}
+	if hint && !installed.unchecked() {
+		s.say("%s", overrideHint(installed))
+	}
+	if options.wait && len(restarts) > 0 {
+		return errors.Join(failures, s.await(ctx, restarts))
+	}
+	return failures
+}
+
+// askAll asks for the restart of each chosen workload. A failure does not stop the others.
+func (s *session) askAll(ctx context.Context, chosen selection, options restartOptions) (restarts []asked, failures error) {
+	policies, err := s.scopes().Policies(ctx, s.namespace)
+	if err != nil {
+		return nil, err
 	}
 	user, err := s.user(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	manual := &v1alpha1.ManualRestart{
-		RequestedAt: metav1.NewMicroTime(s.now().UTC().Truncate(time.Microsecond)), RequestedBy: user,
-		Reason: options.reason, Override: options.override,
+	targets, failures := s.selected(ctx, chosen)
+	for _, target := range targets {
+		switch scope, name := policy.ScopeOf(policies, target.Labels()), shown(target.Key.Kind, target.Key.Name); {
+		case scope.Managed():
+			written, err := s.ask(ctx, target, &v1alpha1.ManualRestart{
+				RequestedAt: metav1.NewMicroTime(s.now().UTC().Truncate(time.Microsecond)), RequestedBy: user,
+				Reason: options.reason, Override: options.override,
+			})
+			if failures = errors.Join(failures, err); err == nil {
+				restarts = append(restarts, asked{request: written, scope: scope})
+			}
+		case len(chosen.named) > 0:
+			failures = errors.Join(failures, fmt.Errorf("%s is not managed: no KickPolicy of namespace %s selects it, "+
+				"so KICK does not restart it; `kubectl rollout restart` does", name, s.namespace))
+		default:
+			s.say("%s: skipped, because no policy selects it", name)
+		}
 	}
-	asked, err := s.ask(ctx, target, manual)
-	if err != nil {
-		return err
+	if len(restarts) == 0 && failures == nil {
+		return nil, errors.New("KICK manages none of these workloads; `kubectl rollout restart` restarts them")
 	}
-	s.say("%s: asked for a restart (kickrequest/%s)", shown(key.Kind, key.Name), asked.Name)
-	if !options.wait {
-		return nil
-	}
-	ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(options.timeout, 0))
-	defer cancel()
-	return s.await(ctx, asked, manual)
+	return restarts, failures
 }
 
 // user asks the API server for the caller's user name.
@@ -95,64 +140,86 @@ func (s *session) user(ctx context.Context) (string, error) {
 	return review.Status.UserInfo.Username, nil
 }
 
+// requestFor returns a new request of a workload.
+func requestFor(target *workload.Workload) *v1alpha1.KickRequest {
+	return &v1alpha1.KickRequest{
+		TypeMeta:   requestType,
+		ObjectMeta: metav1.ObjectMeta{Namespace: target.Key.Namespace, Name: request.Name(target.Key.Kind, target.Key.Name)},
+		Spec:       v1alpha1.KickRequestSpec{TargetRef: target.TargetRef()},
+	}
+}
+
 // ask writes the manual restart to the workload's request, and creates the request if there is none.
 func (s *session) ask(ctx context.Context, target *workload.Workload, manual *v1alpha1.ManualRestart) (*v1alpha1.KickRequest, error) {
-	name := types.NamespacedName{Namespace: target.Key.Namespace, Name: request.Name(target.Key.Kind, target.Key.Name)}
-	asked := &v1alpha1.KickRequest{}
+	var old, written *v1alpha1.KickRequest
 	lost := func(err error) bool {
 		return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.IsNotFound(err)
 	}
 	err := retry.OnError(retry.DefaultBackoff, lost, func() error {
-		err := s.client.Get(ctx, name, asked)
-		if apierrors.IsNotFound(err) {
-			asked = &v1alpha1.KickRequest{
-				ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name},
-				Spec:       v1alpha1.KickRequestSpec{TargetRef: target.TargetRef(), Manual: manual},
-			}
-			return s.client.Create(ctx, asked)
-		}
-		if err != nil {
+		old = requestFor(target)
+		err := s.client.Get(ctx, client.ObjectKeyFromObject(old), old)
+		written = old.DeepCopy()
+		written.Spec.Manual = manual
+		switch {
+		case apierrors.IsNotFound(err):
+			return s.client.Create(ctx, written)
+		case err != nil:
 			return err
+		default:
+			return s.client.Patch(ctx, written, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{}))
 		}
-		old := asked.DeepCopy()
-		asked.Spec.Manual = manual
-		return s.client.Patch(ctx, asked, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{}))
 	})
+	name := shown(target.Key.Kind, target.Key.Name)
 	if err != nil {
-		return nil, fmt.Errorf("ask for a restart of %s: %w", shown(target.Key.Kind, target.Key.Name), err)
+		return nil, fmt.Errorf("ask for a restart of %s: %w", name, err)
 	}
-	return asked, nil
+	if request.ManualWaits(old) && old.Spec.Manual.Override && !manual.Override {
+		s.remark("Warning: %s: this replaces the waiting restart of %s, and ends its override", name, old.Spec.Manual.RequestedBy)
+	}
+	return written, nil
 }
 
-// await follows a request until the manual restart has ended.
-func (s *session) await(ctx context.Context, asked *v1alpha1.KickRequest, manual *v1alpha1.ManualRestart) error {
-	last := ""
-	var end error
-	look := func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
-		if r.Name != asked.Name {
-			return false, nil
-		}
-		if kind == watch.Deleted || r.UID != asked.UID {
-			return true, fmt.Errorf("the request %s was deleted, so the outcome is not known", asked.Name)
-		}
-		if line := progress(r); line != last && concerns(r, asked.Generation) {
-			s.say("%s", line)
-			last = line
-		}
-		var over bool
-		over, end = outcome(r, asked.Generation, manual)
-		return over, nil
+// await follows the requests until all restarts have ended.
+func (s *session) await(ctx context.Context, restarts []asked) (failures error) {
+	open, last := slices.Clone(restarts), map[string]string{}
+	err := s.follow(ctx, false, restarts[0].request.ResourceVersion, func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
+		open = slices.DeleteFunc(open, func(a asked) bool {
+			if r.Name != a.request.Name || r.CreationTimestamp.Before(&a.request.CreationTimestamp) {
+				return false
+			}
+			if line := progress(r); line != last[r.Name] && concerns(r, a.request.Generation) {
+				if last[r.Name] = line; len(restarts) > 1 {
+					line = a.name() + ": " + line
+				}
+				s.say("%s", line)
+			}
+			over, failure := a.ended(kind, r)
+			if failure != nil {
+				failures = errors.Join(failures, fmt.Errorf("%s: %w", a.name(), failure))
+			}
+			return over
+		})
+		return len(open) == 0, nil
+	})
+	if err != nil && ctx.Err() == nil {
+		return errors.Join(failures, err)
 	}
-	err := s.follow(ctx, false, asked.ResourceVersion, look)
+	for _, a := range open {
+		failures = errors.Join(failures, fmt.Errorf("%s: gave up waiting, and the restart stays asked for; last seen: %s",
+			a.name(), cmp.Or(last[a.request.Name], "no answer from KICK")))
+	}
+	return failures
+}
+
+// ended reports whether an event of its request ends the restart, and why it failed if it did.
+func (a asked) ended(kind watch.EventType, r *v1alpha1.KickRequest) (over bool, failure error) {
 	switch {
-	case err != nil:
-		return err
-	case ctx.Err() != nil && last != "":
-		return fmt.Errorf("gave up waiting, and the restart stays asked for; last seen: %s", last)
-	case ctx.Err() != nil:
-		return fmt.Errorf("gave up waiting before KICK took the request up; `kubectl kick doctor` looks for the cause")
+	case kind == watch.Deleted || r.UID != a.request.UID:
+		return true, fmt.Errorf("the request %s was deleted, so the outcome is not known", r.Name)
+	case r.Generation > a.request.Generation && r.Spec.Manual == nil:
+		return true, errors.New("the restart was withdrawn")
 	default:
-		return end
+		return outcome(r, a.request.Generation, a.request.Spec.Manual)
 	}
 }
 

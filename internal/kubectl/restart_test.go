@@ -39,7 +39,7 @@ func TestRestartFailsInAnUnwatchedNamespace(t *testing.T) {
 		connection: &connection{streams: genericiooptions.IOStreams{Out: &out, ErrOut: &out}, kickNamespace: "kick-system"},
 		client:     cluster, clock: servertime.New(testingclock.NewFakePassiveClock(time.Unix(0, 0))), namespace: "shop",
 	}
-	err := s.restart(t.Context(), workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}, restartOptions{})
+	err := s.restart(t.Context(), selection{named: []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}}, restartOptions{})
 	if err == nil || !strings.Contains(err.Error(), "KICK does not work in namespace shop") {
 		t.Errorf("%v\n%s", err, &out)
 	}

@@ -2,26 +2,24 @@ package kubectl
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	watchtools "k8s.io/client-go/tools/watch"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
-	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
@@ -91,16 +89,21 @@ type waiter struct {
 	key   workload.Key
 	uid   types.UID
 	began time.Time
-	// written holds the metadata of the sources, and manual the manual restart, at the start of the wait.
-	written map[deps.Source]*metav1.PartialObjectMetadata
-	manual  *v1alpha1.ManualRestart
-	// changes are the awaited changes, nil until KICK has read all versions in written.
-	changes freshness.Changes
+	// written holds the versions of the sources at the first answer, which came at writtenAt.
+	written   map[deps.Source]string
+	writtenAt time.Time
+	// manual is the awaited restart by hand. redirected is true while that restart is on its way to the request.
+	manual     *v1alpha1.ManualRestart
+	redirected bool
+	// changes are the awaited changes, nil until KICK has read all versions in written. appeared are those that created their source.
+	changes, appeared freshness.Changes
 }
 
 // checkWatched fails if no KICK watches the namespace, because the wait would never end.
 func (s *session) checkWatched(ctx context.Context, namespace string) error {
 	switch installed, err := s.installation(ctx); {
+	case apierrors.IsForbidden(err):
+		return nil // KICK's answer about the sources will show it.
 	case err != nil:
 		return err
 	case installed == nil:
@@ -120,26 +123,17 @@ func (s *session) newWaiter(ctx context.Context, key workload.Key) (*waiter, err
 	if err != nil {
 		return nil, err
 	}
-	w := &waiter{inspector: inspector, key: key, began: s.now(), written: map[deps.Source]*metav1.PartialObjectMetadata{}}
+	w := &waiter{inspector: inspector, key: key, began: s.now()}
 	target, err := s.workload(ctx, key)
 	if err != nil {
 		return nil, err
 	}
 	w.uid = target.UID()
-	reader := &source.Reader{Cache: s.client, Live: s.client}
-	for _, reference := range target.References() {
-		metadata, err := reader.Metadata(ctx, source.Key{Namespace: key.Namespace, Source: reference.Source})
-		if err != nil {
-			return nil, fmt.Errorf("look at the %s %s: %w", reference.Kind, reference.Name, err)
-		}
-		if metadata != nil {
-			w.written[reference.Source] = metadata
-		}
-	}
 	present, err := w.request(ctx, target)
 	if present != nil {
 		w.manual = present.Spec.Manual
 	}
+	w.redirected = redirecting(target, present)
 	return w, err
 }
 
@@ -152,14 +146,13 @@ type seen struct {
 // look checks the workload once.
 func (w *waiter) look(ctx context.Context) (seen, error) {
 	w.notes = nil
-	records, err := ledger.Read(ctx, w.client, w.kickNamespace, w.key.Namespace)
-	if apierrors.IsForbidden(err) {
-		return seen{}, fmt.Errorf("waiting needs the ledger, which shows the changes that KICK has read: %w", err)
+	if w.records != nil {
+		records, err := ledger.Read(ctx, w.client, w.kickNamespace, w.key.Namespace)
+		if err != nil {
+			return seen{}, err
+		}
+		w.records = records
 	}
-	if err != nil {
-		return seen{}, err
-	}
-	w.records = records
 	target, err := w.workload(ctx, w.key)
 	if err != nil {
 		return seen{}, err
@@ -179,44 +172,72 @@ func (w *waiter) look(ctx context.Context) (seen, error) {
 	if !gathered.Evidence.PodsRead || !gathered.Evidence.RevisionRead {
 		return seen{}, fmt.Errorf("cannot check whether Pods carry the changes: %s", strings.Join(append(w.notes, look.notes...), "; "))
 	}
-	if unread := w.unread(look.standings); w.changes == nil && unread != "" {
-		return seen{line: "KICK has yet to read " + unread}, nil
+	if missing, err := w.learnChanges(ctx, target); missing != "" || err != nil {
+		return seen{line: missing}, err
 	}
-	if w.changes == nil {
-		w.changes = maps.Clone(gathered.Changes)
+	if w.followManual(look); w.redirected {
+		return seen{line: "KICK has yet to take up the redirected restart"}, nil
+	}
+	if w.records == nil {
+		look.gathered.Changes = w.changes
 	}
 	return w.judge(look)
 }
 
-// unread names the first source in scope whose awaited version KICK has not reached yet.
-func (w *waiter) unread(standings map[deps.Source]explain.SourceState) string {
-	for _, written := range slices.SortedFunc(maps.Keys(w.written), deps.Source.Compare) {
-		switch standings[written].Standing {
-		case explain.Ignored, explain.NotCovered, explain.Missing:
-			continue
-		default:
-		}
-		record := w.records.Get(source.Key{Namespace: w.key.Namespace, Source: written})
-		if !w.reached(record, w.written[written]) {
-			return fmt.Sprintf("the %s %s", written.Kind, written.Name)
+// followManual picks up a redirected restart once it is in the request, and drops a withdrawn restart.
+func (w *waiter) followManual(look *look) {
+	if w.redirected || look.gathered.Manual == nil {
+		w.manual = look.gathered.Manual
+	}
+	w.redirected = w.redirected && redirecting(look.target, look.request)
+}
+
+// learnChanges sets the awaited changes once KICK has read the awaited versions. Until then it says what is missing.
+func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload) (missing string, err error) {
+	if w.changes != nil {
+		return "", nil
+	}
+	readings, runs, err := w.readings(ctx, target)
+	if errors.Is(err, errNoAnswer) {
+		w.writtenAt = w.now() // KICK reads nothing meanwhile.
+		return err.Error(), nil
+	}
+	if err != nil {
+		return "", err
+	}
+	if w.written == nil {
+		w.written, w.writtenAt = map[deps.Source]string{}, w.now()
+		for _, reading := range readings {
+			w.written[reading.Source] = reading.Written
 		}
 	}
-	return ""
+	changes, appeared := freshness.Changes{}, freshness.Changes{}
+	for _, reading := range readings {
+		if !w.reached(reading, runs) {
+			return fmt.Sprintf("KICK has yet to read the %s %s", reading.Source.Kind, reading.Source.Name), nil
+		}
+		if !reading.ChangedAt.IsZero() {
+			changes[reading.Source] = reading.ChangedAt
+		}
+		if reading.Appeared {
+			appeared[reading.Source] = reading.ChangedAt
+		}
+	}
+	w.changes, w.appeared = changes, appeared
+	return "", nil
 }
 
 // assumeReadAfter is the time after which a running KICK is assumed to have read a write.
 const assumeReadAfter = 15 * time.Second
 
-// reached reports whether KICK has read this version of a source or a later one. KICK records a change of content at once.
+// reached reports whether KICK has read the awaited version of a source or a later one. KICK records a change of content at once.
 // It does not record a change of labels or annotations, so the record may keep an older version for good.
-func (w *waiter) reached(record *observation.Record, was *metav1.PartialObjectMetadata) bool {
-	if record == nil {
-		return false
-	}
-	if order, err := resourceversion.CompareResourceVersion(record.ResourceVersion, was.ResourceVersion); err == nil && order >= 0 {
+func (w *waiter) reached(reading facts.Reading, runs bool) bool {
+	version, awaited := w.written[reading.Source]
+	if order, err := resourceversion.CompareResourceVersion(reading.Read, version); !awaited || err == nil && order >= 0 {
 		return true
 	}
-	return w.installed.runs() && w.now().After(w.began.Add(assumeReadAfter))
+	return reading.Read != "" && runs && w.now().After(w.writtenAt.Add(assumeReadAfter))
 }
 
 // judge checks whether the Pods carry the awaited changes. It ignores later changes.
@@ -226,7 +247,7 @@ func (w *waiter) judge(look *look) (seen, error) {
 		status = look.request.Status
 	}
 	waitedFor := look.gathered
-	waitedFor.Changes, waitedFor.Manual = w.changes, w.manual
+	waitedFor.Changes, waitedFor.Appeared, waitedFor.Manual = w.changes, w.appeared, w.manual
 	judged := request.Explain(status, waitedFor, w.settings(), w.now())
 	maps.DeleteFunc(judged.Open, func(open deps.Source, _ time.Time) bool { // A later manual restart may have replaced the awaited one.
 		return open.Kind == v1alpha1.Manual && look.request != nil && covered(look.request, w.manual)

@@ -13,14 +13,32 @@
   resources: [kickrequests]
   verbs: [{{ if .Values.webhook.enabled }}create, {{ end }}delete, deletecollection{{ if .Values.webhook.enabled }}, patch, update{{ end }}]
 {{- end }}
+{{- define "kick.restartRules" -}}
+- apiGroups: [kick.dev]
+  resources: [kickrequests]
+  verbs: [get, list, watch{{ if .Values.webhook.enabled }}, create, patch{{ end }}]
+- apiGroups: [kick.dev]
+  resources: [kickpolicies]
+  verbs: [get, list]
+- apiGroups: [apps]
+  resources: [daemonsets, deployments, statefulsets]
+  verbs: [get, list, watch]
+{{- /* kubectl kick wait judges revisions and Pods. */}}
+- apiGroups: [apps]
+  resources: [controllerrevisions, replicasets]
+  verbs: [list]
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list]
+{{- end }}
 {{- define "kick.overrideRules" -}}
 - apiGroups: [kick.dev]
   resources: [kickrequests]
   verbs: [override]
 {{- end }}
 {{- if .Values.userRoles.create }}
-{{- $joins := dict "view" (list "view" "edit" "admin") "edit" (list "edit" "admin") "override" list }}
-{{- range $role := list "view" "edit" "override" }}
+{{- $joins := dict "view" (list "view" "edit" "admin") "edit" (list "edit" "admin") "restart" list "override" list }}
+{{- range $role := list "view" "edit" "restart" "override" }}
 {{- $rules := printf "kick.%sRules" $role }}
 {{- if not $.Values.watchNamespaces }}
 ---

@@ -1,0 +1,108 @@
+package kubectl
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// answerPatience is how long a command waits for KICK's first decisions, and answerInterval how often it looks.
+const answerPatience, answerInterval = 10 * time.Second, 100 * time.Millisecond
+
+// answered returns a written request once KICK has decided on it. After the deadline it returns the request as last seen.
+func (s *session) answered(ctx context.Context, written *v1alpha1.KickRequest, deadline time.Time) *v1alpha1.KickRequest {
+	last := written
+	//nolint:errcheck // The write has succeeded, and the caller says that the decision is unknown.
+	wait.PollUntilContextCancel(ctx, answerInterval, true, func(ctx context.Context) (bool, error) {
+		read := &v1alpha1.KickRequest{}
+		if err := s.client.Get(ctx, client.ObjectKeyFromObject(written), read); err != nil {
+			return false, err
+		}
+		last = read
+		return concerns(read, written.Generation) && read.Status.Phase != v1alpha1.PhasePending || s.now().After(deadline), nil
+	})
+	return last
+}
+
+// asked is a restart that the user has asked for.
+type asked struct {
+	// request is the version that the plugin wrote.
+	request *v1alpha1.KickRequest
+	scope   policy.Scope
+}
+
+func (a asked) name() string {
+	return shown(a.request.Spec.TargetRef.Kind, a.request.Spec.TargetRef.Name)
+}
+
+// prospect says when the restart runs and what it waits for, given a later version of its request. It also reports whether an
+// override would shorten the wait.
+func (a asked) prospect(r *v1alpha1.KickRequest, now time.Time) (text string, overridable bool) {
+	status, manual, ready := &r.Status, a.request.Spec.Manual, r.Status.Ready()
+	switch {
+	case !concerns(r, a.request.Generation):
+		text = "KICK has not answered yet, and `kubectl kick doctor` looks for the cause"
+	case status.Phase.Terminal():
+		return "it has ended: " + ready.Message, false
+	case status.Gate != nil:
+		return "it waits" + held(status.Gate.RequeueAt, ready.Message, now), !manual.Override && passable(status.Phase, ready.Reason)
+	case status.Phase == v1alpha1.PhaseExecuting && covered(r, manual):
+		if ready.Reason == v1alpha1.ReasonStamping || ready.Reason == v1alpha1.ReasonRollingOut {
+			return "it runs now", false
+		}
+		return "it waits: " + ready.Message, false
+	case status.Phase == v1alpha1.PhasePending:
+		text = "it waits: " + ready.Message
+	default:
+		text = "it waits for the present rollout: " + ready.Message
+	}
+	if block := a.closed(now); block != nil {
+		return text + "; then it waits" + held(block.OpensAt, block.Message, now), passable(block.Phase, block.Reason)
+	}
+	return text, false
+}
+
+// closed asks the links of the gate that depend on the policies alone. KICK asks them only after a running rollout.
+func (a asked) closed(now time.Time) *gate.Block {
+	for _, link := range gate.Links(gate.Input{Scope: a.scope, Now: now, Stale: true, Override: a.request.Spec.Manual.Override}) {
+		if link.Block != nil && (link.Name == gate.LinkSuspend || link.Name == gate.LinkDryRun || link.Name == gate.LinkSchedule) {
+			return link.Block
+		}
+	}
+	return nil
+}
+
+// held continues the words "it waits".
+func held(opensAt, message string, now time.Time) string {
+	if at, err := time.Parse(time.RFC3339, opensAt); err == nil && at.After(now) {
+		return fmt.Sprintf(" %s: %s", duration.HumanDuration(at.Sub(now)), message)
+	}
+	return ": " + message
+}
+
+// passable reports whether an override ends a wait.
+func passable(phase v1alpha1.Phase, reason string) bool {
+	switch reason {
+	case v1alpha1.ReasonOutsideSchedule, v1alpha1.ReasonNeverOpens, v1alpha1.ReasonScheduleInvalid, v1alpha1.ReasonConfigurationError:
+		return true
+	default:
+		return phase == v1alpha1.PhaseWaitingForOwner || phase == v1alpha1.PhaseWaitingForApplicationSync
+	}
+}
+
+// overrideHint names the flag and the role that pass closed windows. The chart gives roles and Deployment the same prefix.
+func overrideHint(installed *installation) string {
+	role := "KICK's override role (kick-override by default)"
+	if installed != nil {
+		role = "the role " + installed.deployment.Name + "-override"
+	}
+	return "--override passes closed windows and GitOps checks, and takes " + role + ". --withdraw takes a restart back."
+}

@@ -1,0 +1,59 @@
+package kubectl
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/webhooks/registration"
+)
+
+// errNoAnswer means that KICK was asked and may answer later.
+var errNoAnswer = errors.New("KICK does not answer")
+
+// readings says how far KICK has read the sources of a workload, and whether KICK runs. It asks KICK if the user may not look.
+func (i *inspector) readings(ctx context.Context, target *workload.Workload) (readings []facts.Reading, runs bool, err error) {
+	if i.records != nil && i.installed != nil {
+		scopes := i.scopes()
+		scopes.Sources, scopes.Records = &source.Reader{Cache: i.client}, i.records
+		if readings, err = scopes.Readings(ctx, target); !apierrors.IsForbidden(err) {
+			return readings, i.installed.runs(), err
+		}
+	}
+	readings, err = i.askForReadings(ctx, target)
+	return readings, err == nil, err
+}
+
+// askForReadings asks KICK's webhook, in a dry run of the workload's request.
+func (s *session) askForReadings(ctx context.Context, target *workload.Workload) (readings []facts.Reading, err error) {
+	question := requestFor(target)
+	question.Annotations = map[string]string{registration.SourcesAnnotation: ""}
+	text, err := json.Marshal(question)
+	if err != nil {
+		return nil, fmt.Errorf("encode the question about the sources: %w", err)
+	}
+	err = s.client.Patch(ctx, question, client.RawPatch(types.ApplyPatchType, text),
+		client.DryRunAll, client.FieldOwner("kubectl-kick"), client.ForceOwnership)
+	answer := question.Annotations[registration.SourcesAnnotation]
+	switch {
+	case apierrors.IsInternalError(err):
+		return nil, fmt.Errorf("%w: %w", errNoAnswer, err)
+	case err != nil:
+		return nil, fmt.Errorf("ask KICK about the sources, which takes its restart role: %w", err)
+	case answer == "":
+		return nil, fmt.Errorf("KICK does not work in namespace %s, or lacks the webhook %s; `kubectl kick doctor` looks for the cause",
+			target.Key.Namespace, registration.Sources)
+	}
+	if err := json.Unmarshal([]byte(answer), &readings); err != nil {
+		return nil, fmt.Errorf("decode KICK's answer about the sources: %w", err)
+	}
+	return readings, nil
+}

@@ -1,0 +1,95 @@
+package kubectl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+// selection chooses workloads as kubectl rollout restart does: by name, or else by kinds and labels.
+type selection struct {
+	named  []workload.Key
+	kinds  []v1alpha1.WorkloadKind
+	labels labels.Selector
+}
+
+// parseSelection reads KIND/NAME..., or KIND[,KIND] with any number of names, and the flags -l and --all.
+func parseSelection(namespace string, arguments []string, selector string, all bool) (chosen selection, err error) {
+	if chosen.labels, err = labels.Parse(selector); err != nil {
+		return chosen, fmt.Errorf("-l %q is no label selector: write one such as app=web: %w", selector, err)
+	}
+	flagged := all || !chosen.labels.Empty()
+	switch {
+	case all && selector != "":
+		return chosen, errors.New("--all and -l exclude each other: leave one out")
+	case len(arguments) == 0 && !flagged:
+		return chosen, errors.New("the workloads are missing: write KIND/NAME, such as deployment/web, or use -l or --all")
+	case len(arguments) == 0:
+		chosen.kinds = workload.Kinds()
+	case strings.Contains(arguments[0], "/"):
+		err = chosen.addNames(namespace, "", arguments)
+	default:
+		err = chosen.addKinds(namespace, arguments[0], arguments[1:])
+	}
+	if err == nil && flagged && len(chosen.named) > 0 {
+		err = errors.New("names cannot be combined with -l or --all: leave out the names or the flag")
+	}
+	return chosen, err
+}
+
+func (c *selection) addKinds(namespace, kinds string, names []string) error {
+	for kind := range strings.SplitSeq(kinds, ",") {
+		every, err := parseWorkload(namespace, []string{kind, "*"})
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(c.kinds, every.Kind) {
+			c.kinds = append(c.kinds, every.Kind)
+		}
+		if err := c.addNames(namespace, kind+"/", names); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *selection) addNames(namespace, prefix string, names []string) error {
+	for _, name := range names {
+		key, err := parseWorkload(namespace, []string{prefix + name})
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(c.named, key) {
+			c.named = append(c.named, key)
+		}
+	}
+	return nil
+}
+
+// selected reads the chosen workloads. It returns the others even if a named workload is missing.
+func (s *session) selected(ctx context.Context, chosen selection) (targets []*workload.Workload, err error) {
+	for _, key := range chosen.named {
+		target, failure := s.workload(ctx, key)
+		if err = errors.Join(err, failure); failure == nil {
+			targets = append(targets, target)
+		}
+	}
+	if len(chosen.named) > 0 {
+		return targets, err
+	}
+	targets, err = s.workloads().InNamespace(ctx, s.namespace)
+	targets = slices.DeleteFunc(targets, func(w *workload.Workload) bool {
+		return !slices.Contains(chosen.kinds, w.Key.Kind) || !chosen.labels.Matches(w.Labels())
+	})
+	if err == nil && len(targets) == 0 {
+		err = fmt.Errorf("no workload of namespace %s matches", s.namespace)
+	}
+	return targets, err
+}

@@ -1,0 +1,70 @@
+package kubectl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/wish"
+)
+
+// withdraw takes back the restarts by hand that have not begun.
+func (s *session) withdraw(ctx context.Context, chosen selection) error {
+	targets, failures := s.selected(ctx, chosen)
+	deadline := s.now().Add(answerPatience)
+	for _, target := range targets {
+		name := shown(target.Key.Kind, target.Key.Name)
+		var before, after *v1alpha1.KickRequest
+		err := retry.RetryOnConflict(retry.DefaultBackoff, func() (err error) {
+			before, after, err = s.removeManual(ctx, target)
+			return err
+		})
+		switch {
+		case err != nil:
+			failures = errors.Join(failures, fmt.Errorf("withdraw the restart of %s: %w", name, err))
+		case after == nil:
+			s.say("%s: no restart by hand waits", name)
+		default:
+			rest := ""
+			if left := s.answered(ctx, after, deadline); concerns(left, after.Generation) && !left.Status.Phase.Terminal() {
+				rest = "; the request stays open because of " + causes(&left.Status)
+			}
+			s.say("%s: withdrew the restart that %s asked for%s", name, before.Spec.Manual.RequestedBy, rest)
+		}
+	}
+	return failures
+}
+
+// removeManual returns the request before and after the removal, or nil if no restart by hand waits. The write fails if KICK decides
+// on the restart meanwhile.
+func (s *session) removeManual(ctx context.Context, target *workload.Workload) (before, after *v1alpha1.KickRequest, err error) {
+	before, err = (&inspector{session: s}).request(ctx, target)
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case redirecting(target, before):
+		return nil, nil, errors.New("KICK has yet to take up a redirected restart; try again in a moment")
+	case before == nil:
+		return nil, nil, nil
+	case request.ManualWaits(before):
+		after = before.DeepCopy()
+		after.Spec.Manual = nil
+		return before, after, s.client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
+	case before.Status.Phase == v1alpha1.PhaseExecuting && before.Status.CurrentRollout != nil && before.Status.CurrentRollout.Manual:
+		return nil, nil, errors.New("it has begun; `kubectl rollout undo` takes a rollout back")
+	default:
+		return nil, nil, nil
+	}
+}
+
+// redirecting reports whether a workload carries a redirected restart that has not reached its request, which may be nil.
+func redirecting(target *workload.Workload, present *v1alpha1.KickRequest) bool {
+	carried := wish.In(target.Object().GetAnnotations())
+	return !carried.At.IsZero() && (present == nil || !carried.TakenBy(present))
+}

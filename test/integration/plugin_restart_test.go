@@ -1,0 +1,95 @@
+//go:build cluster
+
+package integration
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+var _ = Describe("The restart role", func() {
+	It("restarts several workloads, hears when each runs, and withdraws", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		web, db, late, free := deployment(namespace, "web"), statefulSet(namespace, "db"), deployment(namespace, "late"), deployment(namespace, "free")
+		nightly := labelled(namespace, "late")
+		var opens string
+		nightly.Spec.Schedule, opens = nextNight()
+		create(ctx, labelled(namespace, "web"), labelled(namespace, "db"), nightly, web, db, late, free)
+		rolledOut(ctx, web, db, late, free)
+		user := member(ctx, namespace, "rosa", "kick-restart")
+		restart := func(arguments ...string) []string {
+			return slices.Concat([]string{"restart", "-n", namespace}, user, arguments)
+		}
+		nextSecond()
+		Expect(shows(ctx, restart("deploy/web", "sts/db", "--wait", "--timeout", patience.String())...)).To(And(
+			MatchRegexp(`deployment/web: asked for a restart .*; it (runs now|has ended)`), Not(ContainSubstring("--override")),
+			ContainSubstring("deployment/web: Succeeded"), ContainSubstring("statefulset/db: Succeeded")))
+
+		Expect(shows(ctx, restart("deploy", "-l", "app!=web")...)).To(And(
+			MatchRegexp(`deployment/late: .*; it waits \d+h.*`+opens), ContainSubstring("deployment/free: skipped"),
+			MatchRegexp(`--override .*kick-override`)))
+		out, complaints, err := kick(ctx, restart("deploy", "gone", "free", "late", "--override")...)
+		Expect(err).To(HaveOccurred())
+		Expect(out + complaints).To(And(ContainSubstring("deployment/gone is not in"), ContainSubstring("deployment/free is not managed"),
+			ContainSubstring("no right to override"), ContainSubstring("kick-override")))
+
+		Expect(shows(ctx, restart("--all", "--withdraw")...)).To(And(
+			ContainSubstring("deployment/late: withdrew the restart that rosa asked for\n"), ContainSubstring("deployment/web: no restart")))
+		reasonOf(ctx, v1alpha1.ReasonWithdrawn, late)
+		restarted(ctx, 1, web, db)
+		restarted(ctx, 0, late, free)
+	}, NodeTimeout(patience*3))
+
+	It("waits for a change without a right to Secrets, to edits or to KICK's namespace", onEveryVersion, func(ctx SpecContext) {
+		namespace, source, w := adoptedWeb(ctx)
+		wait := append(member(ctx, namespace, "pipeline", "kick-restart"), "wait", "deployment/web", "-n", namespace, "--timeout", patience.String())
+		pipeline := clientOf(bed.As("pipeline"))
+		Expect(pipeline.Get(ctx, client.ObjectKeyFromObject(source), &corev1.Secret{})).To(Satisfy(apierrors.IsForbidden))
+		Expect(pipeline.Patch(ctx, copyOf(w), restartPatch("x"))).To(MatchError(ContainSubstring("cannot patch")))
+
+		Expect(k8s.Delete(ctx, existingRequest(ctx, w))).To(Succeed())
+		Expect(shows(ctx, wait...)).To(ContainSubstring("carry every change"))
+		_, err := requestOf(ctx, w)
+		Expect(err).To(Satisfy(apierrors.IsNotFound), "waiting stores nothing")
+		for i, value := range []string{"2", "3"} {
+			nextSecond()
+			rewrite(ctx, source, value)
+			Expect(shows(ctx, wait...)).To(ContainSubstring("carry every change"))
+			live(ctx, w)
+			Expect(revisions(ctx, w)).To(Equal(2 + i))
+		}
+	}, NodeTimeout(patience*3))
+})
+
+var _ = Describe("A request for a restart by hand", func() {
+	It("is made by the command of a refusal, and by the documented command without the plugin", func(ctx SpecContext) {
+		w := deployment(newNamespace(ctx), "web")
+		create(ctx, everything(w.Namespace), w)
+		guarded(ctx, w)
+		page, err := os.ReadFile("../../docs/kubectl-kick.md")
+		Expect(err).NotTo(HaveOccurred())
+		_, section, _ := strings.Cut(string(page), "Without the plugin")
+		documented := strings.Split(section, "\n\n")[1]
+		plain := func() *v1alpha1.ManualRestart {
+			output, err := shell(ctx, strings.NewReplacer("\n    ", "\n", "shop", w.Namespace).Replace(documented))
+			Expect(err).NotTo(HaveOccurred(), output)
+			return existingRequest(ctx, w).Spec.Manual
+		}
+		Expect(plain().RequestedBy).To(Equal("admin"))
+
+		_, command, _ := strings.Cut(k8s.Patch(ctx, copyOf(w), restartPatch("x")).Error(), "\n  kubectl kick ")
+		shows(ctx, append(strings.Fields(command), "--override", "--reason", "urgent")...)
+		Expect(existingRequest(ctx, w).Spec.Manual.Override).To(BeTrue())
+		nextSecond()
+		Expect(plain()).To(And(HaveField("Override", false), HaveField("Reason", "")))
+	}, NodeTimeout(patience))
+})
