@@ -221,10 +221,10 @@ func TestTheRuntimeKnowsTheMemoryLimit(t *testing.T) {
 func TestTheImageIsTheChartsOwnVersionUnlessSaidOtherwise(t *testing.T) {
 	digest := "sha256:" + strings.Repeat("a", 64)
 	for values, want := range map[string]string{
-		"":                                "ghcr.io/kick-dev/kick:0.1.0",
+		"":                                "ghcr.io/kick-dev/kick:v0.1.0",
 		`image: {tag: v9}`:                "ghcr.io/kick-dev/kick:v9",
 		`image: {digest: ` + digest + `}`: "ghcr.io/kick-dev/kick@" + digest,
-		`image: {repository: local/x}`:    "local/x:0.1.0",
+		`image: {repository: local/x}`:    "local/x:v0.1.0",
 	} {
 		if got := deployment(t, values).Spec.Template.Spec.Containers[0].Image; got != want {
 			t.Errorf("with %q the image is %q, want %q", values, got, want)
