@@ -18,3 +18,42 @@ keywords:
 - secret
 annotations:
   artifacthub.io/license: Apache-2.0
+  artifacthub.io/category: integration-delivery
+  artifacthub.io/operator: "true"
+  artifacthub.io/operatorCapabilities: Seamless Upgrades
+  artifacthub.io/links: |
+    - name: Documentation
+      url: https://github.com/kick-dev/kick#documentation
+    - name: support
+      url: https://github.com/kick-dev/kick/issues
+  artifacthub.io/crds: |
+    - kind: KickPolicy
+      version: v1alpha1
+      name: kickpolicies.kick.dev
+      displayName: KickPolicy
+      description: Says which workloads of a namespace KICK manages, and when it may restart them.
+    - kind: KickRequest
+      version: v1alpha1
+      name: kickrequests.kick.dev
+      displayName: KickRequest
+      description: Follows the restarts of one workload.
+    - kind: KickNotification
+      version: v1alpha1
+      name: kicknotifications.kick.dev
+      displayName: KickNotification
+      description: Sends messages about restarts.
+    - kind: KickLedger
+      version: v1alpha1
+      name: kickledgers.kick.dev
+      displayName: KickLedger
+      description: Holds KICK's own records of Secrets and ConfigMaps.
+  artifacthub.io/crdsExamples: |
+    - apiVersion: kick.dev/v1alpha1
+      kind: KickPolicy
+      metadata:
+        name: web
+      spec:
+        discovery:
+          workloadSelector:
+            matchLabels:
+              app: web

@@ -199,8 +199,12 @@ webhook:
     # Flag --guard-exempt-groups: groups whose members may restart managed workloads by hand.
     exemptGroups: []
 
-# How cert-manager issues the webhook's certificate.
+# Whether and how cert-manager issues the webhook's certificate.
 certManager:
+  # Auto uses cert-manager if the cluster has it at the time of the install or upgrade. Always and Never do not
+  # look at the cluster. Without cert-manager the manager makes and renews the certificate.
+  # webhook.existingSecret wins over all three.
+  use: Auto
   # Your own issuer, as {name: …, kind: …, group: …}; empty means the release's own CA. kind defaults to
   # Issuer and group to cert-manager.io. The issuer has to write its CA to ca.crt in the Secret.
   issuerRef: {}

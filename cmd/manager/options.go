@@ -36,6 +36,7 @@ type options struct {
 	webhookPort          int
 	webhookCertDir       string
 	webhookConfiguration string
+	selfSigned           selfSignedOptions
 	namespace            string
 	serviceAccount       string
 	exempt               webhooks.Exemptions
@@ -54,6 +55,7 @@ func parseOptions(arguments []string) (options, error) {
 	flags := flag.NewFlagSet("manager", flag.ContinueOnError)
 	o.bindController(flags)
 	o.bindServers(flags)
+	o.selfSigned.bind(flags)
 	o.gitOps.bind(flags)
 	o.notifications.bind(flags)
 	o.tracing.bind(flags)
@@ -116,7 +118,7 @@ func (o *options) bindServers(flags *flag.FlagSet) {
 		"Directory with the webhook's tls.crt and tls.key; read again when they change.")
 	flags.StringVar(&o.webhookConfiguration, "webhook-configuration", "",
 		"ValidatingWebhookConfiguration that has to trust the webhook's certificate before a replica is ready; empty means that readiness "+
-			"does not depend on it.")
+			"does not depend on it. With --webhook-cert-secret the manager writes the caBundle of both configurations of this name.")
 }
 
 // bindGuard binds the flags that exempt users from the guard.
@@ -164,7 +166,7 @@ func (o options) validate() error {
 	if o.showVersion {
 		return nil
 	}
-	var faults []error
+	faults := []error{o.validateSelfSigned()}
 	if o.namespace == "" {
 		faults = append(faults, errors.New("--namespace is empty and POD_NAMESPACE is not set: set one of them to KICK's namespace"))
 	}
@@ -214,7 +216,7 @@ func (o options) validateWatched() []error {
 		faults = append(faults, errors.New("--metrics-auth needs cluster-wide rights, which --watch-namespaces avoids: "+
 			"set --metrics-auth=false, or --metrics-bind-address=0 for no metrics"))
 	}
-	if o.webhookConfiguration != "" {
+	if o.webhookConfiguration != "" && o.selfSigned.secret == "" {
 		faults = append(faults, errors.New("--webhook-configuration needs cluster-wide rights: "+
 			"leave it out with --watch-namespaces"))
 	}

@@ -43,6 +43,9 @@ func TestParseOptions(t *testing.T) {
 			[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a", "--webhook-configuration=kick"},
 			"--webhook-configuration needs cluster-wide rights",
 		},
+		"a certificate for no Service": {
+			[]string{"--namespace=n", "--webhook-cert-secret=tls", "--webhook-configuration=kick"}, "needs --webhook-service",
+		},
 		"an invalid duration": {[]string{"--namespace=n", "--request-ttl=soon"}, "request-ttl"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/kick-dev/kick/controllers"
+	"github.com/kick-dev/kick/internal/cluster/certificate"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/watching"
@@ -39,6 +40,8 @@ type parts struct {
 	// mgr and ready are set once the API server has answered.
 	mgr   ctrl.Manager
 	ready readiness
+	// keeper is nil unless the manager makes its own certificate.
+	keeper *certificate.Keeper
 }
 
 // newParts sets up the clients. It sends no request.
@@ -95,7 +98,10 @@ func (p *parts) ask(ctx context.Context) error {
 func (p *parts) assemble() error {
 	settings := managerOptions(p.options, p.sources)
 	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return p.kinds, nil }
-	var err error
+	err := p.serveSelfSigned(&settings)
+	if err != nil {
+		return fmt.Errorf("set up the certificate: %w", err)
+	}
 	if p.mgr, err = ctrl.NewManager(p.config, settings); err != nil {
 		return fmt.Errorf("set up the manager: %w", err)
 	}
@@ -147,7 +153,14 @@ func (p *parts) addWebhooks() error {
 	if err != nil {
 		return fmt.Errorf("set up the webhooks: %w", err)
 	}
-	if err := report.RegisterCertificate(metrics.Registry, certificateExpiry(o.webhookCertDir)); err != nil {
+	expiry := certificateExpiry(o.webhookCertDir)
+	if p.keeper != nil {
+		expiry = p.keeper.Expiry
+		if err := p.mgr.Add(p.keeper); err != nil {
+			return fmt.Errorf("add the keeper of the certificate: %w", err)
+		}
+	}
+	if err := report.RegisterCertificate(metrics.Registry, expiry); err != nil {
 		return fmt.Errorf("register the webhook's certificate: %w", err)
 	}
 	p.ready.add("webhook", newServing(o, clock.RealClock{}).check)

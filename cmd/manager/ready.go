@@ -80,7 +80,7 @@ func newServing(o options, clock clock.PassiveClock) serving {
 }
 
 // check implements healthz.Checker. The served certificate has to be valid now and match the file. During a renewal the files may not
-// form a pair, and the last good pair keeps serving.
+// form a pair, and the last good pair keeps serving. A certificate that the manager makes has no files.
 func (s serving) check(r *http.Request) error {
 	served, err := s.served(r.Context())
 	if err != nil {

@@ -64,6 +64,7 @@ var effects = map[string]struct{ values, upon string }{
 	"webhook.guard.exemptGroups":             {values: `webhook: {guard: {exemptGroups: [sre]}}`},
 	"webhook.existingSecret":                 {values: `webhook: {existingSecret: other}`, upon: `webhook: {existingSecret: mine, caBundle: eA==}`},
 	"webhook.caBundle":                       {values: `webhook: {caBundle: eQ==}`, upon: `webhook: {existingSecret: mine, caBundle: eA==}`},
+	"certManager.use":                        {values: `certManager: {use: Never}`},
 	"certManager.issuerRef":                  {values: `certManager: {issuerRef: {name: corporate}}`},
 	"resources":                              {values: `resources: {requests: {cpu: 1}}`},
 	"extraArgs":                              {values: `extraArgs: [--zap-encoder=console]`},

@@ -65,7 +65,13 @@ func TestUnworkableValuesAreRefusedInOneSentence(t *testing.T) {
 		release release
 		want    string
 	}{
-		"no cert-manager": {release{noCertManager: true}, "does not serve cert-manager.io/v1"},
+		"an issuer without cert-manager": {
+			release{noCertManager: true, values: `certManager: {issuerRef: {name: a}}`}, "does not serve cert-manager.io/v1",
+		},
+		"an issuer that is never used": {release{values: `certManager: {use: Never, issuerRef: {name: a}}`}, "certManager.use is Never"},
+		"a cluster-wide right that nobody asked for": {
+			release{noCertManager: true, values: `watchNamespaces: [shop]`}, "grant it with certManager.use: Never",
+		},
 		"readers of open metrics": {
 			release{values: `metrics: {access: Anyone, readers: [{name: a, namespace: b}]}`},
 			"metrics.readers is about metrics.access: Authorized",

@@ -82,8 +82,38 @@ Not empty when cert-manager issues the webhook's certificate.
 */}}
 {{- define "kick.usesCertManager" -}}
 {{- if and .Values.webhook.enabled (not .Values.webhook.existingSecret) -}}
+{{- $use := include "kick.certManagerUse" . -}}
+{{- if or (eq $use "Always") (and (eq $use "Auto") (.Capabilities.APIVersions.Has "cert-manager.io/v1")) -}}
 true
 {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+An upgrade with --reuse-values may lack the value.
+*/}}
+{{- define "kick.certManagerUse" -}}
+{{- default "Auto" .Values.certManager.use -}}
+{{- end -}}
+
+{{/*
+Not empty when the manager makes the webhook's certificate.
+*/}}
+{{- define "kick.selfSigns" -}}
+{{- if and .Values.webhook.enabled (not .Values.webhook.existingSecret) (not (include "kick.usesCertManager" .)) -}}
+true
+{{- end -}}
+{{- end -}}
+
+{{/*
+Differs from cert-manager's Secret, because old and new Pods run side by side when the issuer changes.
+*/}}
+{{- define "kick.selfSignedSecretName" -}}
+{{- include "kick.fullname" . }}-webhook-tls
+{{- end -}}
+
+{{- define "kick.certificateRoleName" -}}
+{{- include "kick.fullname" . }}-certificate
 {{- end -}}
 
 {{/*
@@ -215,14 +245,20 @@ Refuses conflicting values before anything is installed.
 {{- if and (gt (int .Values.replicas) 1) (not .Values.leaderElection.enabled) -}}
 {{- fail (printf "replicas: %d needs leaderElection.enabled: true, because two managers without a leader would restart workloads twice." (int .Values.replicas)) -}}
 {{- end -}}
-{{- if and (include "kick.usesCertManager" .) (not (.Capabilities.APIVersions.Has "cert-manager.io/v1")) -}}
-{{- fail "KICK needs cert-manager, which issues the certificate of its webhooks, but this cluster does not serve cert-manager.io/v1: install cert-manager first, bring a certificate of your own with webhook.existingSecret, or do without with webhook.enabled: false (rendering offline takes --api-versions cert-manager.io/v1)." -}}
+{{- if and (include "kick.selfSigns" .) .Values.certManager.issuerRef -}}
+{{- if eq (include "kick.certManagerUse" .) "Never" -}}
+{{- fail "certManager.issuerRef needs cert-manager, and certManager.use is Never: leave one of them out." -}}
+{{- end -}}
+{{- fail "certManager.issuerRef needs cert-manager, but this cluster does not serve cert-manager.io/v1: install cert-manager or leave the issuer out (to render offline, set certManager.use: Always)." -}}
+{{- end -}}
+{{- if and (include "kick.selfSigns" .) .Values.watchNamespaces (eq (include "kick.certManagerUse" .) "Auto") -}}
+{{- fail "watchNamespaces grants no cluster-wide right, but without cert-manager KICK needs one to update its webhook registrations: grant it with certManager.use: Never, install cert-manager, or set webhook.existingSecret." -}}
 {{- end -}}
 {{- if and .Values.webhook.existingSecret (not .Values.webhook.caBundle) -}}
 {{- fail "webhook.existingSecret needs webhook.caBundle, the CA that issued its certificate, because otherwise the API server trusts no answer of the webhooks." -}}
 {{- end -}}
 {{- if and .Values.webhook.caBundle (not .Values.webhook.existingSecret) -}}
-{{- fail "webhook.caBundle is the CA of webhook.existingSecret, which is empty: cert-manager sees to the CA of the certificates that it issues." -}}
+{{- fail "webhook.caBundle is the CA of webhook.existingSecret, which is empty: set both or neither." -}}
 {{- end -}}
 {{- if and .Values.watchNamespaces (eq (include "kick.metricsAccess" .) "Authorized") -}}
 {{- fail "metrics.access: Authorized asks the API server about each caller, which takes rights in the whole cluster that watchNamespaces does without: say Anyone (with networkPolicy.metricsFrom) or None." -}}

@@ -1,4 +1,6 @@
 {{- include "kick.validate" . -}}
+{{- $selfSigns := include "kick.selfSigns" . -}}
+{{- $mountsCertificate := and .Values.webhook.enabled (not $selfSigns) -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -90,14 +92,19 @@ spec:
         - --webhook={{ .Values.webhook.enabled }}
         {{- if .Values.webhook.enabled }}
         - --webhook-port={{ int .Values.webhook.port }}
+        {{- if $selfSigns }}
+        - --webhook-cert-secret={{ include "kick.selfSignedSecretName" . }}
+        - --webhook-service={{ include "kick.webhookServiceName" . }}
+        {{- else }}
         - --webhook-cert-dir={{ include "kick.webhookCertDir" . }}
+        {{- end }}
         {{- with .Values.webhook.guard.exemptUsers }}
         - {{ printf "--guard-exempt-users=%s" (join "," .) | quote }}
         {{- end }}
         {{- with .Values.webhook.guard.exemptGroups }}
         - {{ printf "--guard-exempt-groups=%s" (join "," .) | quote }}
         {{- end }}
-        {{- if not .Values.watchNamespaces }}
+        {{- if or $selfSigns (not .Values.watchNamespaces) }}
         - --webhook-configuration={{ include "kick.fullname" . }}
         {{- end }}
         {{- end }}
@@ -156,9 +163,9 @@ spec:
           capabilities:
             drop:
             - ALL
-        {{- if or .Values.webhook.enabled .Values.extraVolumeMounts }}
+        {{- if or $mountsCertificate .Values.extraVolumeMounts }}
         volumeMounts:
-        {{- if .Values.webhook.enabled }}
+        {{- if $mountsCertificate }}
         - name: webhook-certs
           mountPath: {{ include "kick.webhookCertDir" . }}
           readOnly: true
@@ -167,9 +174,9 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
         {{- end }}
-      {{- if or .Values.webhook.enabled .Values.extraVolumes }}
+      {{- if or $mountsCertificate .Values.extraVolumes }}
       volumes:
-      {{- if .Values.webhook.enabled }}
+      {{- if $mountsCertificate }}
       - name: webhook-certs
         secret:
           secretName: {{ include "kick.webhookSecretName" . | quote }}

@@ -1,0 +1,60 @@
+package selfsigned
+
+import (
+	"bytes"
+	"crypto/rand"
+	"slices"
+	"testing"
+	"time"
+)
+
+const (
+	host = "kick-webhook.kick-system.svc"
+	day  = 24 * time.Hour
+)
+
+var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+
+func issued(t *testing.T, host string, age time.Duration) []byte {
+	t.Helper()
+	certificate, _, err := Issue(host, noon.Add(-age), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return certificate
+}
+
+func TestACertificateIsDueAfterSixtyDaysOrIfItDoesNotFit(t *testing.T) {
+	for name, tc := range map[string]struct {
+		host string
+		age  time.Duration
+		want bool
+	}{
+		"new":                         {host, 0, false},
+		"sixty days old":              {host, 60 * day, false},
+		"a second older":              {host, 60*day + time.Second, true},
+		"expired":                     {host, 91 * day, true},
+		"from a clock a minute ahead": {host, -time.Minute, false},
+		"from a clock a day ahead":    {host, -day, true},
+		"for another namespace":       {"kick-webhook.tools.svc", 0, true},
+	} {
+		if got := Due(Parse(issued(t, tc.host, tc.age))[0], host, noon); got != tc.want {
+			t.Errorf("%s: due is %t, want %t", name, got, tc.want)
+		}
+	}
+}
+
+func TestABundleKeepsEveryValidCertificateOnce(t *testing.T) {
+	ours, former, expired := issued(t, host, 0), issued(t, host, 89*day), issued(t, host, 91*day)
+	for name, tc := range map[string]struct{ bundle, want []byte }{
+		"empty":            {nil, ours},
+		"unreadable":       {[]byte("placeholder"), ours},
+		"another":          {former, slices.Concat(former, ours)},
+		"an expired one":   {expired, ours},
+		"complete already": {slices.Concat(ours, former), slices.Concat(ours, former)},
+	} {
+		if got := Trusting(tc.bundle, noon, Parse(ours)...); !bytes.Equal(got, tc.want) {
+			t.Errorf("%s: the bundle is\n%s\nwant\n%s", name, got, tc.want)
+		}
+	}
+}
