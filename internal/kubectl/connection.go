@@ -82,6 +82,7 @@ func (c *connection) withSession(run func(context.Context, *session, []string) e
 		if err != nil {
 			return err
 		}
+		s.locate(cmd.Context())
 		return run(cmd.Context(), s, arguments)
 	}
 }

@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/internal/cluster/owner"
 	"github.com/kick-dev/kick/internal/core/gate"
@@ -18,6 +20,43 @@ import (
 type installation struct {
 	deployment *appsv1.Deployment
 	arguments  map[string]string
+}
+
+// locate finds KICK's namespace, unless --kick-namespace names it. It prefers the release that runs and works in the session's
+// namespace. It ignores errors: the command meets them again, and knows whether it can do without KICK's settings.
+func (s *session) locate(ctx context.Context) {
+	if s.kickNamespace != "" {
+		return
+	}
+	s.kickNamespace = defaultKickNamespace
+	var found []*installation
+	// Few users may list the whole cluster, and that list is the most expensive.
+	for _, namespace := range []string{defaultKickNamespace, s.namespace, metav1.NamespaceAll} {
+		managers, _ := doctor.Managers(ctx, s.client, namespace)
+		for i := range managers {
+			found = append(found, installationOf(&managers[i]))
+		}
+		if len(found) == 0 {
+			continue
+		}
+		best := slices.MinFunc(found, func(a, b *installation) int { return cmp.Compare(a.rank(s.namespace), b.rank(s.namespace)) })
+		s.kickNamespace = best.deployment.Namespace
+		if best.rank(s.namespace) == 0 {
+			return
+		}
+	}
+}
+
+// rank says how well an installation fits a namespace. Zero is best.
+func (i *installation) rank(namespace string) int {
+	switch {
+	case !i.watches(namespace) && i.deployment.Namespace != namespace:
+		return 2
+	case !i.runs():
+		return 1
+	default:
+		return 0
+	}
 }
 
 // installation reads the Deployment of the manager. Without one it returns nil.

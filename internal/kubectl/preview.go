@@ -178,6 +178,7 @@ func (c *connection) preview(ctx context.Context, policies []*v1alpha1.KickPolic
 			return err
 		}
 		s = opened
+		s.locate(ctx)
 		now = s.now()
 	}
 	var reports []preview.Report

@@ -64,7 +64,7 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	root.SetIn(streams.In)
 	flags := root.PersistentFlags()
 	to.flags.AddFlags(flags)
-	flags.StringVar(&to.kickNamespace, "kick-namespace", defaultKickNamespace, "The namespace that KICK is installed in")
+	flags.StringVar(&to.kickNamespace, "kick-namespace", "", "The namespace that KICK is installed in; by default the plugin looks for it")
 	for _, add := range []func(*connection) *cobra.Command{
 		newStatus, newExplain, newWait, newRestart, newPreview, newCalendar, newTimeline, newDoctor, newMigrate, newVersion,
 	} {

@@ -3,7 +3,6 @@ package doctor
 import (
 	"context"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/internal/core/selfsigned"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
 
@@ -34,6 +34,10 @@ func (p *Patient) certificate(ctx context.Context) {
 		p.failed(err, "the CA that the API server trusts")
 	} else {
 		p.trust(registered)
+	}
+	if p.arguments[selfSignedFlag] != "" {
+		p.renews(ctx)
+		return
 	}
 	if p.issued(ctx) && holds(registered[registration.Guard], certManager) {
 		p.found(Warning, "set webhook.guard.failurePolicy: Ignore in the values of the chart, "+
@@ -60,9 +64,10 @@ func (p *Patient) trust(registered map[string]*admissionregistrationv1.Validatin
 	var end time.Time
 	for _, name := range slices.Sorted(maps.Keys(registered)) {
 		webhook := registered[name]
-		roots := parseCertificates(webhook.ClientConfig.CABundle)
+		roots := selfsigned.Parse(webhook.ClientConfig.CABundle)
 		if len(roots) == 0 {
-			p.found(Problem, "with cert-manager, see whether its cainjector runs; with a Secret of your own, set webhook.caBundle",
+			p.found(Problem,
+				p.issuerRemedy("with cert-manager, see whether its cainjector runs; with a Secret of your own, set webhook.caBundle"),
 				"the registration of %s holds no CA, so the API server trusts no answer", webhook.Name)
 			return
 		}
@@ -91,23 +96,51 @@ func (p *Patient) validUntil(what string, end time.Time) {
 	shown := end.UTC().Format(time.DateOnly)
 	switch {
 	case left <= 0:
-		p.found(Problem, "renew it: with cert-manager see why the Certificate is not renewed, with one of your own put a new one in place",
+		p.found(Problem, p.issuerRemedy(
+			"renew it: with cert-manager see why the Certificate is not renewed, with one of your own put a new one in place"),
 			"%s expired on %s", what, shown)
 	case left < soon:
-		p.found(Warning, "see why it has not been renewed", "%s is valid until %s only", what, shown)
+		p.found(Warning, p.issuerRemedy("see why it has not been renewed"), "%s is valid until %s only", what, shown)
 	default:
 		p.ok("%s is valid until %s", what, shown)
 	}
 }
 
-func parseCertificates(bundle []byte) []*x509.Certificate {
-	var certificates []*x509.Certificate
-	for block, rest := pem.Decode(bundle); block != nil; block, rest = pem.Decode(rest) {
-		if certificate, err := x509.ParseCertificate(block.Bytes); err == nil {
-			certificates = append(certificates, certificate)
+// renews checks that a manager that makes its own certificate may renew it.
+func (p *Patient) renews(ctx context.Context) {
+	secret, configuration := p.arguments[selfSignedFlag], p.arguments["webhook-configuration"]
+	account := fmt.Sprintf("system:serviceaccount:%s:%s", p.Namespace, p.manager.Spec.Template.Spec.ServiceAccountName)
+	for _, r := range []right{
+		{verb: "update", resource: "secrets", name: secret, own: true},
+		{verb: "update", group: admissionregistrationv1.GroupName, resource: "mutatingwebhookconfigurations", name: configuration},
+		{verb: "update", group: admissionregistrationv1.GroupName, resource: "validatingwebhookconfigurations", name: configuration},
+	} {
+		namespace := metav1.NamespaceAll
+		if r.own {
+			namespace = p.Namespace
+		}
+		switch allowed, err := p.may(ctx, account, namespace, r); {
+		case err != nil:
+			p.failed(err, "whether KICK may renew its certificate")
+			return
+		case !allowed:
+			p.found(Problem, "install KICK again with the same settings, which brings the roles back",
+				"KICK cannot renew its certificate: it may not %s %s", r, r.name)
+			return
 		}
 	}
-	return certificates
+	p.ok("KICK makes and renews its certificate itself, in the Secret %s/%s", p.Namespace, secret)
+}
+
+// selfSignedFlag is set on a manager that makes its own certificate.
+const selfSignedFlag = "webhook-cert-secret"
+
+// issuerRemedy returns the remedy for an outside issuer, unless the manager is the issuer.
+func (p *Patient) issuerRemedy(outside string) string {
+	if p.arguments[selfSignedFlag] == "" {
+		return outside
+	}
+	return fmt.Sprintf("KICK keeps its certificate itself; its log says why it cannot: kubectl -n %s logs -l %s", p.Namespace, p.pods())
 }
 
 // issued checks cert-manager's Certificates and reports whether there are any.

@@ -46,7 +46,7 @@ func (p *Patient) server(context.Context) {
 	p.ok("Kubernetes %s", info.GitVersion)
 }
 
-const crdRemedy = "install the CRDs: helm upgrade --install kick charts/kick --namespace kick-system, of the version you run"
+const crdRemedy = "install the CRDs: helm upgrade --install kick charts/kick, with the namespace and version of the installation"
 
 func (p *Patient) crds(ctx context.Context) {
 	served := map[string]bool{}
@@ -111,19 +111,22 @@ const chartLabel = "helm.sh/chart"
 // ofChart is a value of that label.
 var ofChart = regexp.MustCompile(`^kick-[0-9]`)
 
-// Manager finds the Deployment of KICK in a namespace, the empty one for all. Without one it returns nil.
-func Manager(ctx context.Context, reader client.Reader, namespace string) (*appsv1.Deployment, error) {
+// Managers lists the Deployments of KICK in a namespace, the empty one for all.
+func Managers(ctx context.Context, reader client.Reader, namespace string) ([]appsv1.Deployment, error) {
 	var list appsv1.DeploymentList
 	if err := reader.List(ctx, &list, client.InNamespace(namespace), client.HasLabels{chartLabel}); err != nil {
 		return nil, err
 	}
-	at := slices.IndexFunc(list.Items, func(d appsv1.Deployment) bool {
-		return ofChart.MatchString(d.Labels[chartLabel])
-	})
-	if at < 0 {
-		return nil, nil //nolint:nilnil // documented: no Deployment, no error
+	return slices.DeleteFunc(list.Items, func(d appsv1.Deployment) bool { return !ofChart.MatchString(d.Labels[chartLabel]) }), nil
+}
+
+// Manager returns the first of Managers, or nil.
+func Manager(ctx context.Context, reader client.Reader, namespace string) (*appsv1.Deployment, error) {
+	managers, err := Managers(ctx, reader, namespace)
+	if len(managers) == 0 {
+		return nil, err
 	}
-	return &list.Items[at], nil
+	return &managers[0], nil
 }
 
 // nameLabel holds the chart's name, or nameOverride.

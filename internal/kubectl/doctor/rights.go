@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -85,6 +86,7 @@ func (p *Patient) rights(ctx context.Context) {
 	namespaces := []string{metav1.NamespaceAll}
 	if watched := p.arguments["watch-namespaces"]; watched != "" {
 		namespaces = strings.Split(watched, ",")
+		rights = slices.DeleteFunc(rights, func(r right) bool { return r.resource == "nodes" }) // No Role can grant them.
 	}
 	var missing []string
 	for _, r := range rights {
