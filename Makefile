@@ -27,6 +27,8 @@ COMPILE := GOGC=400 go build -v
 COUNTED := 2>&1 | awk '/^[[:alnum:]._~\/-]+$$/ { if (++n % 100 == 0) print n " packages compiled"; fflush(); next } { print }'
 # KICK=0 makes `make up` start the control plane without KICK.
 KICK ?= 1
+# CERT_MANAGER=0 leaves out cert-manager.
+CERT_MANAGER ?= 1
 # KUBERNETES=1.30 chooses the version of every control plane, and KUBERNETES_BIN a folder with its binaries
 # (test/testbed/README.md). The path must be absolute, because tests run in other folders.
 ifneq ($(KUBERNETES_BIN),)
@@ -111,8 +113,11 @@ generate: $(CONTROLLER_GEN) $(CRD_REF_DOCS) ## Generate deepcopy code, CRDs, RBA
 	go run ./hack/metrics > docs/metrics.md
 
 .PHONY: chart
-chart: ## Generate the chart's CRDs, RBAC and webhooks from config/
+chart: bin/helm ## Generate the chart's CRDs, RBAC and webhooks from config/, and render the chart for Kustomize
 	go run ./hack/chart
+	{ echo '# Generated from charts/kick by "make chart"; DO NOT EDIT.'; \
+	  bin/helm template kick charts/kick --namespace kick-system --kube-version 1.30.0 --set crds.enabled=false; \
+	} > config/manager/kick.yaml
 
 .PHONY: verify
 verify: ## Prove that generated files and the go.mod files are up to date
@@ -260,7 +265,7 @@ pictures: ## Look at the drawings and pages of the plugin in a browser, in light
 	cd test/pictures && go test -count=1 -timeout 20m -v ./... | grep -v '^=== '
 
 .PHONY: newcomer
-newcomer: ## Clone the last commit and follow the README and the quickstart
+newcomer: ## Clone the last commit and follow the README and the quickstart, without and with cert-manager
 	test/newcomer.sh
 
 .PHONY: bench
@@ -284,8 +289,8 @@ demo: ## Boot a control plane, install KICK, change a Secret, prove exactly one 
 	hack/demo.sh
 
 .PHONY: up
-up: build bin/testbed ## Start a control plane with KICK and leave it running (KICK=0: without KICK, KUBERNETES=1.30: that version)
-	bin/testbed up --dir .testbed --cert-manager --image $(IMAGE)=$(abspath bin/manager)
+up: build bin/testbed ## Start a control plane with KICK and leave it running (KICK=0, CERT_MANAGER=0: without it; KUBERNETES=1.30: that version)
+	bin/testbed up --dir .testbed $(if $(filter 0,$(CERT_MANAGER)),,--cert-manager) --image $(IMAGE)=$(abspath bin/manager)
 ifneq ($(KICK),0)
 	bin/testbed helm --dir .testbed -- upgrade --install kick charts/kick \
 	  --namespace kick-system --create-namespace --wait

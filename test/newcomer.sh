@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Plays a newcomer: clones the last commit and runs the commands of the README and of docs/quickstart.md. Needs Go, git and make.
 #
-# The script reads the commands from the pages, with three exceptions. It clones the local repository, skips `make test`,
-# and drops --watch, which would never end. `make up` provides the control plane, helm and kubectl.
+# The script reads the commands from the pages, with two exceptions: it clones the local repository, and skips `make test`.
+# It follows the quickstart twice, without and with cert-manager. `make up` provides the control plane, helm and kubectl.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 readonly origin=$PWD
@@ -29,7 +29,9 @@ trap 'exit 143' TERM
 
 # commands prints the indented lines of a section of a page, without sample output.
 commands() {
-  awk -v section="$2" '/^## / { inside = (index($0, section) > 0) } inside && /^    [^ $]/ { sub(/^    /, ""); print }' "$1"
+  awk -v section="$2" '/^## / { inside = (index($0, section) > 0) } /^```/ { block = !block }
+    /^    \$ / { sample = 1 } /^$/ { sample = 0 }
+    inside && !block && sub(sample ? "^    [$] " : "^    ", "")' "$1"
 }
 
 # manifests prints the blocks of YAML of a section of a page.
@@ -56,12 +58,8 @@ cd "$work/kick"
 
 run "$(commands README.md 'Try it' | sed -e 's|^git clone [^&]*&& cd kick$|true|' -e '/^make test$/d')" "README.md, Try it"
 
-make up KICK=0
-run "$(commands docs/quickstart.md '1. Install')" "docs/quickstart.md, Install"
-for section in '2. Something to restart' '3. A policy'; do
-  printf '\n$ kubectl apply -f -   # docs/quickstart.md, %s\n' "$section"
-  manifests docs/quickstart.md "$section" | kubectl apply -f -
-done
+# follow runs the commands of a section of the quickstart.
+follow() { run "$(commands docs/quickstart.md "$1")" "docs/quickstart.md, $1"; }
 
 # phase waits for a phase of the request of the quickstart.
 phase() {
@@ -73,9 +71,26 @@ phase() {
   done
 }
 
-phase NoLongerRequired
-run "$(commands docs/quickstart.md '4. A change' | sed 's| --watch$||')" "docs/quickstart.md, A change"
-phase Succeeded
-revisions=$(kubectl get replicasets -n shop -l app=web -o name | wc -l)
-[ "$revisions" -eq 2 ] || { echo "$revisions revisions of web, want 2: one restart" >&2; exit 1; }
-kubectl describe deployment web -n shop | grep 'restarting because of Secret db'
+# quickstart takes the value of CERT_MANAGER, and the Secret that has to hold the certificate.
+quickstart() {
+  printf '\n=== The quickstart with CERT_MANAGER=%s\n' "$1"
+  make up KICK=0 CERT_MANAGER="$1"
+  follow '1. Install'
+  kubectl get secret "$2" -n kick-system
+  manifests docs/quickstart.md '2. Something to restart' >shop.yaml
+  follow '2. Something to restart'
+  manifests docs/quickstart.md '3. A policy' >policy.yaml
+  follow '3. A policy'
+  phase NoLongerRequired
+  follow '4. A change'
+  phase Succeeded
+  local revisions
+  revisions=$(kubectl get replicasets -n shop -l app=web -o name | wc -l)
+  [ "$revisions" -eq 2 ] || { echo "$revisions revisions of web, want 2: one restart" >&2; exit 1; }
+  kubectl describe deployment web -n shop | grep 'because of Secret db'
+  make down
+  rm -rf .testbed
+}
+
+quickstart 0 kick-webhook-tls
+quickstart 1 kick-webhook-cert

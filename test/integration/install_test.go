@@ -167,13 +167,8 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		restarted(ctx, 1, workloads[second])
 	}, NodeTimeout(patience*6))
 
-	It("without cert-manager is refused in one sentence", func(ctx SpecContext) {
-		removeCertManager(ctx)
-		home := newNamespace(ctx)
-		output, err := bed.Helm(ctx, "install", release, chart, "--namespace", home)
-		Expect(err).To(MatchError(ContainSubstring("KICK needs cert-manager")), output)
-		Expect(bed.Helm(ctx, "list", "--namespace", home, "--short")).To(BeEmpty())
-	}, NodeTimeout(patience*2))
+	changingHands()
+	withoutCertManager()
 
 	It("works with a certificate from elsewhere", func(ctx SpecContext) {
 		home, namespace := newNamespace(ctx), newNamespace(ctx)

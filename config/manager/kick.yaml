@@ -1,0 +1,781 @@
+# Generated from charts/kick by "make chart"; DO NOT EDIT.
+---
+# Source: kick/templates/poddisruptionbudget.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "kick"
+  namespace: "kick-system"
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+spec:
+  maxUnavailable: 1
+  # A Pod that is not ready protects nothing: it never holds up the drain of a node.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "kick"
+      app.kubernetes.io/instance: "kick"
+
+---
+# Source: kick/templates/serviceaccount.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: "kick"
+  namespace: "kick-system"
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+
+---
+# Source: kick/templates/generated/rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kick-manager
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+rules:
+- apiGroups:
+  - ""
+  resources:
+  - configmaps
+  - secrets
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
+  - events
+  - pods
+  verbs:
+  - list
+- apiGroups:
+  - apps
+  resources:
+  - controllerrevisions
+  - replicasets
+  verbs:
+  - list
+- apiGroups:
+  - apps
+  resources:
+  - daemonsets
+  - deployments
+  - statefulsets
+  verbs:
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - authorization.k8s.io
+  resources:
+  - localsubjectaccessreviews
+  verbs:
+  - create
+- apiGroups:
+  - events.k8s.io
+  resources:
+  - events
+  verbs:
+  - create
+  - patch
+- apiGroups:
+  - kick.dev
+  resources:
+  - kicknotifications
+  - kickpolicies
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - kick.dev
+  resources:
+  - kicknotifications/status
+  - kickpolicies/status
+  verbs:
+  - patch
+- apiGroups:
+  - kick.dev
+  resources:
+  - kickrequests
+  verbs:
+  - create
+  - delete
+  - get
+  - list
+  - patch
+  - watch
+- apiGroups:
+  - kick.dev
+  resources:
+  - kickrequests/status
+  verbs:
+  - update
+- apiGroups:
+  - argoproj.io
+  resources:
+  - applications
+  - appprojects
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - helm.toolkit.fluxcd.io
+  resources:
+  - helmreleases
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - kustomize.toolkit.fluxcd.io
+  resources:
+  - kustomizations
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
+  - nodes
+  verbs:
+  - get
+- apiGroups:
+  - admissionregistration.k8s.io
+  resourceNames:
+  - "kick"
+  resources:
+  - validatingwebhookconfigurations
+  verbs:
+  - get
+- apiGroups:
+  - authentication.k8s.io
+  resources:
+  - tokenreviews
+  verbs:
+  - create
+- apiGroups:
+  - authorization.k8s.io
+  resources:
+  - subjectaccessreviews
+  verbs:
+  - create
+
+---
+# Source: kick/templates/selfsigned.yaml
+# The manager makes the certificate of its webhooks, and has the API server trust it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kick-certificate
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+rules:
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
+  resourceNames: ["kick"]
+  verbs: [get, update]
+
+---
+# Source: kick/templates/userroles.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kick-view
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+    rbac.authorization.k8s.io/aggregate-to-admin: "true"
+rules:
+- apiGroups: [kick.dev]
+  resources: [kicknotifications, kickpolicies, kickrequests]
+  verbs: [get, list, watch]
+
+---
+# Source: kick/templates/userroles.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kick-edit
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+    rbac.authorization.k8s.io/aggregate-to-admin: "true"
+rules:
+- apiGroups: [kick.dev]
+  resources: [kicknotifications, kickpolicies]
+  verbs: [create, delete, deletecollection, patch, update]
+- apiGroups: [kick.dev]
+  resources: [kickrequests]
+  verbs: [create, delete, deletecollection, patch, update]
+
+---
+# Source: kick/templates/userroles.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kick-restart
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+rules:
+- apiGroups: [kick.dev]
+  resources: [kickrequests]
+  verbs: [get, list, watch, create, patch]
+- apiGroups: [kick.dev]
+  resources: [kickpolicies]
+  verbs: [get, list]
+- apiGroups: [apps]
+  resources: [daemonsets, deployments, statefulsets]
+  verbs: [get, list, watch]
+- apiGroups: [apps]
+  resources: [controllerrevisions, replicasets]
+  verbs: [list]
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list]
+
+---
+# Source: kick/templates/userroles.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kick-override
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+rules:
+- apiGroups: [kick.dev]
+  resources: [kickrequests]
+  verbs: [override]
+
+---
+# Source: kick/templates/generated/rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: kick-manager
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: kick-manager
+subjects:
+- kind: ServiceAccount
+  name: "kick"
+  namespace: "kick-system"
+
+---
+# Source: kick/templates/selfsigned.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: kick-certificate
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: kick-certificate
+subjects:
+- kind: ServiceAccount
+  name: "kick"
+  namespace: "kick-system"
+
+---
+# Source: kick/templates/generated/rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: kick-manager
+  namespace: "kick-system"
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+rules:
+- apiGroups:
+  - ""
+  resources:
+  - events
+  verbs:
+  - create
+  - patch
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - create
+- apiGroups:
+  - coordination.k8s.io
+  resources:
+  - leases
+  verbs:
+  - create
+  - get
+  - patch
+  - update
+- apiGroups:
+  - kick.dev
+  resources:
+  - kickledgers
+  verbs:
+  - create
+  - delete
+  - get
+  - list
+  - update
+
+---
+# Source: kick/templates/selfsigned.yaml
+# The manager makes the certificate of its webhooks, and has the API server trust it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: kick-certificate
+  namespace: "kick-system"
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+rules:
+- apiGroups: [""]
+  resources: [secrets]
+  resourceNames: ["kick-webhook-tls"]
+  verbs: [get, update]
+
+---
+# Source: kick/templates/generated/rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: kick-manager
+  namespace: "kick-system"
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: kick-manager
+subjects:
+- kind: ServiceAccount
+  name: "kick"
+  namespace: "kick-system"
+
+---
+# Source: kick/templates/selfsigned.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: kick-certificate
+  namespace: "kick-system"
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: kick-certificate
+subjects:
+- kind: ServiceAccount
+  name: "kick"
+  namespace: "kick-system"
+
+---
+# Source: kick/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: kick-webhook
+  namespace: "kick-system"
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+spec:
+  selector:
+    app.kubernetes.io/name: "kick"
+    app.kubernetes.io/instance: "kick"
+  ports:
+  - name: webhook
+    port: 443
+    targetPort: webhook
+    protocol: TCP
+
+---
+# Source: kick/templates/services.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: kick-metrics
+  namespace: "kick-system"
+  labels:
+    app.kubernetes.io/component: metrics
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+spec:
+  selector:
+    app.kubernetes.io/name: "kick"
+    app.kubernetes.io/instance: "kick"
+  ports:
+  - name: metrics
+    port: 8443
+    targetPort: metrics
+    protocol: TCP
+
+---
+# Source: kick/templates/deployment.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: "kick"
+  namespace: "kick-system"
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+spec:
+  replicas: 2
+  revisionHistoryLimit: 3
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: "kick"
+      app.kubernetes.io/instance: "kick"
+  strategy:
+    # A new Pod is ready before an old one goes, so that admission is answered throughout.
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/instance: kick
+        app.kubernetes.io/name: kick
+      annotations:
+        kubectl.kubernetes.io/default-container: manager
+    spec:
+      serviceAccountName: "kick"
+      automountServiceAccountToken: true
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+      - name: manager
+        image: "ghcr.io/kick-dev/kick:0.1.0"
+        imagePullPolicy: IfNotPresent
+        args:
+        - --leader-elect=true
+        - --replicas=2
+        - --workers=32
+        - --max-concurrent-restarts=50
+        - --argocd-namespaces=argocd
+        - --kube-api-qps=500
+        - --kube-api-burst=1000
+        - --metrics-bind-address=:8443
+        - --metrics-auth=true
+        - --health-probe-bind-address=:8081
+        - --webhook=true
+        - --webhook-port=9443
+        - --webhook-cert-secret=kick-webhook-tls
+        - --webhook-service=kick-webhook
+        - --webhook-configuration=kick
+        - --zap-log-level=info
+        env:
+        - name: POD_NAMESPACE
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.namespace
+        - name: SERVICE_ACCOUNT_NAME
+          valueFrom:
+            fieldRef:
+              fieldPath: spec.serviceAccountName
+        - name: GOMEMLIMIT
+          value: "241591910"
+        ports:
+        - name: webhook
+          containerPort: 9443
+          protocol: TCP
+        - name: metrics
+          containerPort: 8443
+          protocol: TCP
+        - name: health
+          containerPort: 8081
+          protocol: TCP
+        livenessProbe:
+          httpGet:
+            path: /healthz
+            port: health
+          initialDelaySeconds: 10
+          periodSeconds: 20
+          timeoutSeconds: 5
+        readinessProbe:
+          httpGet:
+            path: /readyz
+            port: health
+          periodSeconds: 5
+          timeoutSeconds: 5
+        resources:
+          limits:
+            memory: 256Mi
+          requests:
+            cpu: 50m
+            memory: 64Mi
+        securityContext:
+          allowPrivilegeEscalation: false
+          privileged: false
+          readOnlyRootFilesystem: true
+          capabilities:
+            drop:
+            - ALL
+      topologySpreadConstraints:
+      - maxSkew: 1
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+        labelSelector:
+          matchLabels:
+            app.kubernetes.io/name: "kick"
+            app.kubernetes.io/instance: "kick"
+        # Counted per ReplicaSet: the Pods that an upgrade is about to remove do not matter.
+        matchLabelKeys:
+        - pod-template-hash
+
+---
+# Source: kick/templates/generated/webhook.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata:
+  name: "kick"
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: kick-0.1.0
+webhooks:
+- clientConfig:
+    service:
+      name: kick-webhook
+      namespace: "kick-system"
+      path: /guard-restarts
+      port: 443
+  admissionReviewVersions:
+  - v1
+  matchConditions:
+  - expression: request.userInfo.username != "system:serviceaccount:kick-system:kick"
+    name: not-by-kick
+  - expression: object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+    name: restart-written
+  - expression: '!(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
+      && oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
+      && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
+      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue(""))'
+    name: no-rollback
+  matchPolicy: Equivalent
+  name: guard.kick.dev
+  rules:
+  - apiGroups:
+    - apps
+    apiVersions:
+    - v1
+    operations:
+    - UPDATE
+    resources:
+    - deployments
+    - statefulsets
+    - daemonsets
+  sideEffects: None
+  timeoutSeconds: 2
+  namespaceSelector:
+    matchExpressions:
+    - key: kubernetes.io/metadata.name
+      operator: NotIn
+      values:
+      - kube-system
+      - kube-node-lease
+      - "kick-system"
+      - "cert-manager"
+      - "calico-system"
+      - "tigera-operator"
+      - "kube-flannel"
+      - "ovn-kubernetes"
+      - "openshift-ovn-kubernetes"
+  failurePolicy: Ignore
+- clientConfig:
+    service:
+      name: kick-webhook
+      namespace: "kick-system"
+      path: /validate-kick-dev-v1alpha1-kickpolicy
+      port: 443
+  admissionReviewVersions:
+  - v1
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.operation == "CREATE" || object.?spec != oldObject.?spec
+    name: spec-written
+  - expression: request.operation == "CREATE" || object.?spec.?suspend != optional.of(true)
+      || !(object.?spec.orValue({}).all(field, field == "suspend" || object.?spec[?field]
+      == oldObject.?spec[?field]) && oldObject.?spec.orValue({}).all(field, field ==
+      "suspend" || object.?spec[?field] == oldObject.?spec[?field]))
+    name: not-only-suspended
+  matchPolicy: Equivalent
+  name: kickpolicy.kick.dev
+  rules:
+  - apiGroups:
+    - kick.dev
+    apiVersions:
+    - v1alpha1
+    operations:
+    - CREATE
+    - UPDATE
+    resources:
+    - kickpolicies
+  sideEffects: None
+  timeoutSeconds: 5
+- clientConfig:
+    service:
+      name: kick-webhook
+      namespace: "kick-system"
+      path: /validate-kick-dev-v1alpha1-kickrequest
+      port: 443
+  admissionReviewVersions:
+  - v1
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.userInfo.username != "system:serviceaccount:kick-system:kick"
+    name: not-by-kick
+  - expression: request.operation == "CREATE" || object.?spec != oldObject.?spec
+    name: spec-written
+  matchPolicy: Equivalent
+  name: kickrequest.kick.dev
+  rules:
+  - apiGroups:
+    - kick.dev
+    apiVersions:
+    - v1alpha1
+    operations:
+    - CREATE
+    - UPDATE
+    resources:
+    - kickrequests
+  sideEffects: None
+  timeoutSeconds: 5
+- clientConfig:
+    service:
+      name: kick-webhook
+      namespace: "kick-system"
+      path: /guard-restarts
+      port: 443
+  admissionReviewVersions:
+  - v1
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: request.userInfo.username != "system:serviceaccount:kick-system:kick"
+    name: not-by-kick
+  - expression: object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
+      && oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
+      && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
+      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
+    name: rollback
+  matchPolicy: Equivalent
+  name: rollback.kick.dev
+  rules:
+  - apiGroups:
+    - apps
+    apiVersions:
+    - v1
+    operations:
+    - UPDATE
+    resources:
+    - deployments
+    - statefulsets
+    - daemonsets
+  sideEffects: None
+  timeoutSeconds: 2
+  namespaceSelector:
+    matchExpressions:
+    - key: kubernetes.io/metadata.name
+      operator: NotIn
+      values:
+      - kube-system
+      - kube-node-lease
+      - "kick-system"
+      - "cert-manager"
+      - "calico-system"
+      - "tigera-operator"
+      - "kube-flannel"
+      - "ovn-kubernetes"
+      - "openshift-ovn-kubernetes"
