@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 spec:
   maxUnavailable: 1
@@ -32,7 +32,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 
 ---
@@ -45,7 +45,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 rules:
 - apiGroups:
@@ -191,7 +191,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 rules:
 - apiGroups: [admissionregistration.k8s.io]
@@ -209,7 +209,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
@@ -229,7 +229,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -251,7 +251,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 rules:
 - apiGroups: [kick.dev]
@@ -280,7 +280,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 rules:
 - apiGroups: [kick.dev]
@@ -297,7 +297,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -318,7 +318,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -340,7 +340,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 rules:
 - apiGroups:
@@ -388,7 +388,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 rules:
 - apiGroups: [""]
@@ -407,7 +407,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -429,7 +429,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -451,7 +451,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 spec:
   selector:
@@ -475,7 +475,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 spec:
   selector:
@@ -498,7 +498,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 spec:
   replicas: 2
@@ -533,7 +533,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: manager
-        image: "ghcr.io/kick-dev/kick:0.1.0"
+        image: "ghcr.io/kick-dev/kick:v0.1.0"
         imagePullPolicy: IfNotPresent
         args:
         - --leader-elect=true
@@ -621,7 +621,7 @@ metadata:
     app.kubernetes.io/instance: kick
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: kick
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
 webhooks:
 - clientConfig:
