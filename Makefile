@@ -67,6 +67,7 @@ BUILD = $(COMPILE) -ldflags "-s -w -X main.version=$(VERSION)"
 build: ## Build the manager and the plugin for kubectl: bin/manager, bin/kubectl-kick
 	@echo "Building bin/manager and bin/kubectl-kick"
 	@$(BUILD) -o bin/ ./cmd/manager ./cmd/kubectl-kick $(COUNTED)
+	@ln -sf kubectl-kick bin/kubectl_complete-kick
 
 .PHONY: bin/manager
 bin/manager:
@@ -77,10 +78,12 @@ bin/manager:
 docker-build: ## Build the container image (IMAGE=…, VERSION=…)
 	docker build --build-arg VERSION=$(VERSION) --tag $(IMAGE):$(VERSION) .
 
-# A release holds static binaries of every command, the chart, its rendered manifest, SBOMs and checksums. hack/release checks them all.
+# docs/releases.md lists what a release holds. Without PLATFORMS it is for all platforms.
+PLATFORMS ?=
+
 .PHONY: release
-release: $(CYCLONEDX) bin/helm ## Build a release for every platform, into dist/ (VERSION=…)
-	go run ./hack/release -version '$(VERSION)' -helm bin/helm -cyclonedx $(CYCLONEDX) -out dist
+release: $(CYCLONEDX) bin/helm ## Build a release with its container image, into dist/ (VERSION=…, PLATFORMS=linux/amd64,…)
+	GOGC=400 go run ./hack/release -version '$(VERSION)' -platforms '$(PLATFORMS)' -helm bin/helm -cyclonedx $(CYCLONEDX) -out dist
 
 # go build decides whether there is anything to do.
 .PHONY: bin/helm

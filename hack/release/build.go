@@ -11,21 +11,19 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 )
 
 func (r *release) path(file string) string { return filepath.Join(r.out, file) }
 
 // buildBinaries compiles every command for its platforms. The same sources and the same Go make the same binaries.
 func (r *release) buildBinaries(ctx context.Context) error {
-	began := time.Now()
 	for i, b := range r.binaries {
-		fmt.Printf("%4ds building %s, %d of %d\n", int(time.Since(began).Seconds()), b.file(), i+1, len(r.binaries))
-		environment := []string{"CGO_ENABLED=0", "GOOS=" + b.os, "GOARCH=" + b.arch}
-		_, err := command(ctx, environment, "go", "build", "-tags", "grpcnotrace", "-trimpath", "-buildvcs=false",
+		r.progress("  %s, %d of %d", b.file(), i+1, len(r.binaries))
+		build := exec.CommandContext(ctx, "go", "build", "-v", "-tags", "grpcnotrace", "-trimpath", "-buildvcs=false",
 			"-ldflags", "-s -w -X main.version="+r.version, "-o", r.path(b.file()), "./"+filepath.Join(r.commands, b.command))
-		if err != nil {
-			return fmt.Errorf("build %s: %w", b.file(), err)
+		build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+b.os, "GOARCH="+b.arch)
+		if err := r.compile(build); err != nil {
+			return about(b.file(), err)
 		}
 	}
 	return nil
@@ -46,10 +44,7 @@ func (r *release) describeBinaries(ctx context.Context) error {
 func (r *release) packageChart(ctx context.Context) error {
 	_, err := r.helmCommand(ctx, "package", r.chart, "--version", chartVersion(r.version), "--app-version", r.version,
 		"--destination", r.out)
-	if err != nil {
-		return fmt.Errorf("package the chart: %w", err)
-	}
-	return nil
+	return err
 }
 
 // The manifest is rendered for this release.
@@ -70,7 +65,7 @@ func (r *release) renderManifest(ctx context.Context) error {
 	rendered, err := r.helmCommand(ctx, "template", releaseName, r.path(r.chartArchive), "--namespace", releaseNamespace,
 		"--api-versions", "cert-manager.io/v1")
 	if err != nil {
-		return fmt.Errorf("render the chart: %w", err)
+		return err
 	}
 	text := fmt.Sprintf(manifestHead, r.version, releaseNamespace) + rendered
 	return os.WriteFile(r.path(r.manifest), []byte(text), 0o644) //nolint:gosec // to be published
@@ -89,12 +84,18 @@ func (r *release) helmCommand(ctx context.Context, arguments ...string) (string,
 
 // published are the files that have a checksum.
 func (r *release) published() []string {
-	files := []string{r.chartArchive, r.manifest}
+	files := []string{r.chartArchive, r.manifest, krewManifest}
 	for _, b := range r.binaries {
 		files = append(files, b.file(), b.sbom())
 	}
+	for _, b := range r.built(pluginCommand) {
+		files = append(files, r.pluginArchive(b))
+	}
+	for _, b := range r.built(managerCommand) {
+		files = append(files, r.imageArchive(b), r.indexArchive())
+	}
 	slices.Sort(files)
-	return files
+	return slices.Compact(files)
 }
 
 // writeChecksums writes the file for `sha256sum --check`.

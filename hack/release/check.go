@@ -1,17 +1,13 @@
 package main
 
 import (
-	"archive/tar"
-	"bufio"
 	"bytes"
-	"compress/gzip"
 	"context"
 	"debug/buildinfo"
 	"debug/elf"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -27,7 +23,21 @@ func (r *release) check(ctx context.Context) error {
 	for _, b := range r.binaries {
 		faults = append(faults, r.checkBinary(ctx, b), r.checkSBOM(b))
 	}
+	for _, b := range r.built(managerCommand) {
+		faults = append(faults, about(r.imageArchive(b), r.checkImage(ctx, b)))
+	}
+	for _, b := range r.built(pluginCommand) {
+		faults = append(faults, about(krewManifest, r.checkKrew(b)))
+	}
 	return errors.Join(faults...)
+}
+
+// about puts a subject before an error, if there is one.
+func about(subject string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", subject, err)
 }
 
 // checkFiles finds missing and surplus files.
@@ -98,8 +108,7 @@ func (r *release) checkBinary(ctx context.Context, b binary) error {
 	return r.checkVersion(ctx, b, path)
 }
 
-// checkVersion requires the version string in a binary; only the linker can have put it there. A binary that runs on this
-// machine must also print it. kubectl plugins are exempt from that, because they have no common flag for it.
+// checkVersion requires the version string in a binary; only the linker can have put it there.
 func (r *release) checkVersion(ctx context.Context, b binary, path string) error {
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -108,14 +117,24 @@ func (r *release) checkVersion(ctx context.Context, b binary, path string) error
 	if !bytes.Contains(content, []byte(r.version)) {
 		return fmt.Errorf("%s does not hold the version %s", b.file(), r.version)
 	}
-	if b.os != runtime.GOOS || b.arch != runtime.GOARCH || strings.HasPrefix(b.command, kubectlPlugin) {
+	return r.checkStart(ctx, b, content)
+}
+
+// checkStart starts a program, if it is for this machine, and requires it to print the version.
+func (r *release) checkStart(ctx context.Context, b binary, program []byte) error {
+	if b.os != runtime.GOOS || b.arch != runtime.GOARCH {
 		return nil
 	}
-	absolute, err := filepath.Abs(path)
+	folder, err := os.MkdirTemp("", "kick-start-")
 	if err != nil {
 		return err
 	}
-	said, err := command(ctx, nil, absolute, "--version")
+	defer func() { _ = os.RemoveAll(folder) }()
+	path := filepath.Join(folder, b.file())
+	if err := os.WriteFile(path, program, executable); err != nil {
+		return err
+	}
+	said, err := command(ctx, nil, path, "--version")
 	if err != nil {
 		return err
 	}
@@ -188,12 +207,12 @@ func (r *release) checkSBOM(b binary) error {
 
 // checkChart reads the version that the packaged chart gives itself and its image.
 func (r *release) checkChart() error {
-	text, err := fileInArchive(r.path(r.chartArchive), releaseName+"/Chart.yaml")
+	files, err := unpackFile(r.path(r.chartArchive))
 	if err != nil {
 		return err
 	}
 	var chart struct{ Version, AppVersion string }
-	if err := yaml.Unmarshal(text, &chart); err != nil {
+	if err := yaml.Unmarshal(files[releaseName+"/Chart.yaml"].content, &chart); err != nil {
 		return fmt.Errorf("%s: %w", r.chartArchive, err)
 	}
 	if chart.Version != chartVersion(r.version) || chart.AppVersion != r.version {
@@ -201,28 +220,6 @@ func (r *release) checkChart() error {
 			r.chartArchive, chart.Version, chart.AppVersion, chartVersion(r.version), r.version)
 	}
 	return nil
-}
-
-func fileInArchive(path, name string) ([]byte, error) {
-	archive, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = archive.Close() }()
-	unzipped, err := gzip.NewReader(bufio.NewReader(archive))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	files := tar.NewReader(unzipped)
-	for {
-		header, err := files.Next()
-		if err != nil {
-			return nil, fmt.Errorf("find %s in %s: %w", name, path, err)
-		}
-		if header.Name == name {
-			return io.ReadAll(files)
-		}
-	}
 }
 
 // checkManifest requires the namespace first, the chart's CRDs, and a Deployment of this version.
@@ -259,8 +256,8 @@ func (r *release) checkManifest() error {
 	if got := kinds["CustomResourceDefinition"]; got == 0 || got != len(crds) {
 		return fmt.Errorf("%s has %d CRDs, the chart %d", r.manifest, got, len(crds))
 	}
-	if !strings.HasSuffix(image, ":"+r.version) {
-		return fmt.Errorf("%s runs image %q, want version %s", r.manifest, image, r.version)
+	if image != r.image.String() {
+		return fmt.Errorf("%s runs image %q, want %s", r.manifest, image, r.image)
 	}
 	return nil
 }

@@ -1,11 +1,10 @@
-# The manifest by which krew installs the plugin. A release fills in ${VERSION}, such as v1.2.3, and one checksum for each
-# archive; each archive holds kubectl-kick (kubectl-kick.exe on Windows) and LICENSE.
+{{- /* The template of the manifest by which krew installs the plugin. */ -}}
 apiVersion: krew.googlecontainertools.github.com/v1alpha2
 kind: Plugin
 metadata:
   name: kick
 spec:
-  version: ${VERSION}
+  version: {{.version}}
   homepage: https://github.com/kick-dev/kick
   shortDescription: Show and ask for restarts by KICK
   description: |
@@ -16,24 +15,11 @@ spec:
   caveats: |
     The cluster needs KICK: https://github.com/kick-dev/kick
     `kubectl kick doctor` checks the installation.
+    For completion in the shell, see `kubectl kick completion --help`.
   platforms:
-  - selector: {matchLabels: {os: linux, arch: amd64}}
-    uri: https://github.com/kick-dev/kick/releases/download/${VERSION}/kubectl-kick_${VERSION}_linux_amd64.tar.gz
-    sha256: "${SHA256_LINUX_AMD64}"
-    bin: kubectl-kick
-  - selector: {matchLabels: {os: linux, arch: arm64}}
-    uri: https://github.com/kick-dev/kick/releases/download/${VERSION}/kubectl-kick_${VERSION}_linux_arm64.tar.gz
-    sha256: "${SHA256_LINUX_ARM64}"
-    bin: kubectl-kick
-  - selector: {matchLabels: {os: darwin, arch: amd64}}
-    uri: https://github.com/kick-dev/kick/releases/download/${VERSION}/kubectl-kick_${VERSION}_darwin_amd64.tar.gz
-    sha256: "${SHA256_DARWIN_AMD64}"
-    bin: kubectl-kick
-  - selector: {matchLabels: {os: darwin, arch: arm64}}
-    uri: https://github.com/kick-dev/kick/releases/download/${VERSION}/kubectl-kick_${VERSION}_darwin_arm64.tar.gz
-    sha256: "${SHA256_DARWIN_ARM64}"
-    bin: kubectl-kick
-  - selector: {matchLabels: {os: windows, arch: amd64}}
-    uri: https://github.com/kick-dev/kick/releases/download/${VERSION}/kubectl-kick_${VERSION}_windows_amd64.tar.gz
-    sha256: "${SHA256_WINDOWS_AMD64}"
-    bin: kubectl-kick.exe
+{{- range .archives}}
+  - selector: {matchLabels: {os: {{.os}}, arch: {{.arch}}}}
+    uri: https://github.com/kick-dev/kick/releases/download/{{$.tag}}/{{.file}}
+    sha256: "{{.sum}}"
+    bin: {{.bin}}
+{{- end}}

@@ -1,5 +1,6 @@
 // Command release builds a release of KICK: static binaries for every platform, a CycloneDX SBOM for each binary, the
-// packaged chart, its rendered manifest, and checksums. Then it reads the files back and checks them.
+// container image, the plugin's archives with their krew manifest, the packaged chart, its rendered manifest, and checksums.
+// Then it reads the files back and checks them.
 //
 // It needs nothing but Go, Helm and cyclonedx-gomod, whose binaries it is given.
 package main
@@ -12,11 +13,16 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/google/go-containerregistry/pkg/name"
 )
 
 func main() {
-	var r release
+	r := release{began: time.Now()}
 	flag.StringVar(&r.version, "version", "", "version to stamp, such as v1.2.0")
+	flag.StringVar(&r.platforms, "platforms", "", "platforms to build for, such as linux/amd64,darwin/arm64; all by default")
 	flag.StringVar(&r.helm, "helm", "helm", "the helm command")
 	flag.StringVar(&r.cyclonedx, "cyclonedx", "cyclonedx-gomod", "the cyclonedx-gomod command")
 	flag.StringVar(&r.chart, "chart", "charts/kick", "folder of the chart")
@@ -34,7 +40,9 @@ func main() {
 
 // release is one set of things to publish.
 type release struct {
-	version                          string
+	began                            time.Time
+	version, platforms               string
+	image                            name.Tag
 	helm, cyclonedx                  string
 	chart, commands, out             string
 	binaries                         []binary
@@ -46,17 +54,27 @@ func (r *release) run(ctx context.Context) error {
 	if err := r.plan(); err != nil {
 		return err
 	}
-	for _, step := range []func(context.Context) error{
-		r.buildBinaries, r.describeBinaries, r.packageChart, r.renderManifest, r.writeChecksums,
+	for _, step := range []struct {
+		name string
+		do   func(context.Context) error
+	}{
+		{"compare the version with the chart", r.checkTag},
+		{"build the binaries", r.buildBinaries},
+		{"write the SBOMs", r.describeBinaries},
+		{"assemble the images", r.assembleImages},
+		{"pack the plugin", r.packPlugins},
+		{"write the krew manifest", r.writeKrewManifest},
+		{"package the chart", r.packageChart},
+		{"render the chart", r.renderManifest},
+		{"write the checksums", r.writeChecksums},
+		{"check the release", r.check},
 	} {
-		if err := step(ctx); err != nil {
-			return err
+		r.progress("%s", step.name)
+		if err := step.do(ctx); err != nil {
+			return about(step.name, err)
 		}
 	}
-	if err := r.check(ctx); err != nil {
-		return fmt.Errorf("check the release: %w", err)
-	}
-	fmt.Printf("%s: %d binaries, the chart and the manifest of version %s\n", r.out, len(r.binaries), r.version)
+	r.progress("%s holds release %s, whose chart runs %s", r.out, r.version, r.image)
 	return nil
 }
 
@@ -72,6 +90,14 @@ func (r *release) plan() error {
 	}
 	for _, command := range commands {
 		r.binaries = append(r.binaries, binariesOf(command)...)
+	}
+	chosen, err := parsePlatforms(r.platforms)
+	if err != nil {
+		return err
+	}
+	r.binaries = slices.DeleteFunc(r.binaries, func(b binary) bool { return !slices.Contains(chosen, b.platform) })
+	if err := r.nameImage(); err != nil {
+		return err
 	}
 	r.chartArchive = fmt.Sprintf("%s-%s.tgz", filepath.Base(r.chart), chartVersion(r.version))
 	r.manifest, r.checksum = "install.yaml", "SHA256SUMS"

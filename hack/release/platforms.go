@@ -5,11 +5,22 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
 // platform is an operating system and an architecture, as Go names them.
 type platform struct{ os, arch string }
+
+func (p platform) String() string { return p.os + "/" + p.arch }
+
+// extension ends the names of programs.
+func (p platform) extension() string {
+	if p.os == "windows" {
+		return ".exe"
+	}
+	return ""
+}
 
 // The manager runs on Linux. The plugin runs on users' own machines.
 var (
@@ -17,6 +28,28 @@ var (
 	peoplePlatforms  = append([]platform{
 		{"darwin", "amd64"}, {"darwin", "arm64"}, {"windows", "amd64"}, {"windows", "arm64"},
 	}, clusterPlatforms...)
+)
+
+// parsePlatforms reads a list with commas or spaces. An empty list stands for all platforms.
+func parsePlatforms(list string) ([]platform, error) {
+	var chosen []platform
+	for word := range strings.FieldsSeq(strings.ReplaceAll(list, ",", " ")) {
+		system, arch, _ := strings.Cut(word, "/")
+		if !slices.Contains(peoplePlatforms, platform{system, arch}) {
+			return nil, fmt.Errorf("-platforms: KICK is not released for %q; choose from %v", word, peoplePlatforms)
+		}
+		chosen = append(chosen, platform{system, arch})
+	}
+	if len(chosen) == 0 {
+		return peoplePlatforms, nil
+	}
+	return chosen, nil
+}
+
+// The manager goes into the image, and the plugin into archives.
+const (
+	managerCommand = "manager"
+	pluginCommand  = kubectlPlugin + "kick"
 )
 
 // kubectlPlugin is how the names of commands for people begin.
@@ -30,11 +63,7 @@ type binary struct {
 
 // file is the name of the binary.
 func (b binary) file() string {
-	name := fmt.Sprintf("%s_%s_%s", b.command, b.os, b.arch)
-	if b.os == "windows" {
-		name += ".exe"
-	}
-	return name
+	return fmt.Sprintf("%s_%s_%s%s", b.command, b.os, b.arch, b.extension())
 }
 
 // sbom is the name of its bill of materials.
@@ -50,6 +79,11 @@ func binariesOf(command string) []binary {
 		all = append(all, binary{command: command, platform: p})
 	}
 	return all
+}
+
+// built lists the release's binaries of one command.
+func (r *release) built(command string) []binary {
+	return slices.DeleteFunc(slices.Clone(r.binaries), func(b binary) bool { return b.command != command })
 }
 
 // commandsIn are the folders with a main package.

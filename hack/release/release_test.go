@@ -1,9 +1,7 @@
 package main
 
 import (
-	"archive/tar"
-	"bytes"
-	"compress/gzip"
+	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -47,12 +45,21 @@ func TestVersionsThatNoLabelCanHoldAreRefused(t *testing.T) {
 	}
 }
 
+func TestPlatformsAreChosenFromTheKnownOnes(t *testing.T) {
+	if all, err := parsePlatforms(""); err != nil || len(all) != 6 {
+		t.Errorf("by default: %v, %v", all, err)
+	}
+	if _, err := parsePlatforms("linux/x86_64"); err == nil || !strings.Contains(err.Error(), "linux/amd64") {
+		t.Errorf("an unknown platform: %v", err)
+	}
+}
+
 func TestAFolderThatIsNoReleaseIsLeftAlone(t *testing.T) {
 	out := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(out, "precious"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	r := release{version: "v1.0.0", commands: "../../cmd", out: out}
+	r := release{version: "v1.0.0", commands: "../../cmd", chart: "../../charts/kick", out: out}
 	if err := r.plan(); err == nil || !strings.Contains(err.Error(), "precious") {
 		t.Error(err)
 	}
@@ -78,46 +85,48 @@ func TestCommandsForPeopleAreBuiltForTheirMachines(t *testing.T) {
 	}
 }
 
-// A released command, in miniature: it has one dependency, which its bill of materials has to name.
+// A released command, in miniature: it has one dependency, which its bill of materials has to name. It avoids fmt, to
+// compile quickly for other platforms.
 const (
 	sampleModule = "module example.test/sample\n\ngo 1.26\n\nrequire example.test/part v1.0.0\n\nreplace example.test/part => ./part\n"
 	sampleMain   = `package main
 
 import (
-	"fmt"
+	"syscall"
 
 	_ "example.test/part"
 )
 
 var version = "development"
 
-func main() { fmt.Println(version) }
+func main() { syscall.Write(syscall.Stdout, []byte(version)) }
 `
 	sampleVersion = "v1.2.3"
 )
 
-// here is a binary that this machine can run.
-var here = binary{command: "manager", platform: platform{os: runtime.GOOS, arch: runtime.GOARCH}}
+// here is the manager for the architecture of this machine.
+var here = binary{command: "manager", platform: platform{os: "linux", arch: runtime.GOARCH}}
 
-// sample builds a small release for this machine. It fakes the output of Helm and cyclonedx-gomod.
-func sample(t *testing.T) *release {
+// sample builds a small release. It fakes the output of Helm and cyclonedx-gomod.
+func sample(t *testing.T, platforms string) *release {
 	t.Helper()
 	root := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod": sampleModule, "cmd/manager/main.go": sampleMain,
+		"go.mod": sampleModule, "cmd/manager/main.go": sampleMain, "cmd/kubectl-kick/main.go": sampleMain, "LICENSE": "",
 		"part/go.mod": "module example.test/part\n\ngo 1.26\n", "part/part.go": "package part\n",
-		"kick/templates/generated/crd.a.yaml": "",
+		"kick/templates/generated/crd.a.yaml": "", "kick/values.yaml": "image: {repository: registry/kick}",
 	} {
 		write(t, filepath.Join(root, name), text)
 	}
 	t.Chdir(root)
-	r := &release{version: sampleVersion, commands: "cmd", chart: "kick", out: "dist"}
+	r := &release{version: sampleVersion, platforms: platforms, commands: "cmd", chart: "kick", out: "dist"}
 	if err := r.plan(); err != nil {
 		t.Fatal(err)
 	}
-	r.binaries = []binary{here}
-	if err := r.buildBinaries(t.Context()); err != nil {
-		t.Fatal(err)
+	for _, step := range []func(context.Context) error{r.buildBinaries, r.assembleImages, r.packPlugins, r.writeKrewManifest} {
+		if err := step(t.Context()); err != nil {
+			t.Fatal(err)
+		}
 	}
 	for _, b := range r.binaries {
 		bill, err := json.Marshal(map[string]any{
@@ -159,25 +168,13 @@ func write(t *testing.T, path, text string) {
 
 func writeArchive(t *testing.T, path, chart string) {
 	t.Helper()
-	var archive bytes.Buffer
-	zipped := gzip.NewWriter(&archive)
-	files := tar.NewWriter(zipped)
-	if err := files.WriteHeader(&tar.Header{Name: "kick/Chart.yaml", Mode: 0o644, Size: int64(len(chart))}); err != nil {
+	if err := packFile(path, entry{"kick/Chart.yaml", readable, []byte(chart)}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := files.Write([]byte(chart)); err != nil {
-		t.Fatal(err)
-	}
-	for _, closer := range []interface{ Close() error }{files, zipped} {
-		if err := closer.Close(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write(t, path, archive.String())
 }
 
 func TestTheCheckFindsADamagedRelease(t *testing.T) {
-	r := sample(t)
+	r := sample(t, here.String())
 	replace := func(t *testing.T, file, before, after string) {
 		t.Helper()
 		text, err := os.ReadFile(r.path(file))
@@ -198,6 +195,15 @@ func TestTheCheckFindsADamagedRelease(t *testing.T) {
 		"a sum that is missing":       {func(t *testing.T) { replace(t, r.checksum, "  "+r.manifest, "  "+r.chartArchive) }, "is about"},
 		"another file":                {func(t *testing.T) { write(t, r.path("x"), ""); t.Cleanup(func() { _ = os.Remove(r.path("x")) }) }, "holds"},
 		"the image's version":         {func(t *testing.T) { replace(t, r.manifest, ":v1.2.3", ":v1.2.2") }, "runs image"},
+		"the image's repository":      {func(t *testing.T) { replace(t, r.manifest, "registry/", "other/") }, "runs image"},
+		"an image of another tag":     {func(t *testing.T) { replace(t, r.imageArchive(here), "kick:v1.2.3", "kick:v1.2.2") }, "not found"},
+		"an image for another system": {func(t *testing.T) { replace(t, r.imageArchive(here), `"linux"`, `"plan9"`) }, "is for plan9"},
+		"another entrypoint":          {func(t *testing.T) { replace(t, r.imageArchive(here), `"/manager"`, `"/missing"`) }, "no executable copy"},
+		"krew's version":              {func(t *testing.T) { replace(t, krewManifest, "version: v", "version: ") }, "the version is"},
+		"krew's platform":             {func(t *testing.T) { replace(t, krewManifest, "os: linux", "os: plan9") }, "no archive is listed"},
+		"krew's address":              {func(t *testing.T) { replace(t, krewManifest, ".tar.gz", ".zip") }, "no file of this release"},
+		"krew's digest":               {func(t *testing.T) { replace(t, krewManifest, `sha256: "`, `sha256: "0`) }, "has the checksum"},
+		"krew's program":              {func(t *testing.T) { replace(t, krewManifest, "bin: kubectl-", "bin: ") }, "no executable copy"},
 		"a CRD that is missing":       {func(t *testing.T) { replace(t, r.manifest, "CustomResourceDefinition", "Service") }, "CRDs"},
 		"no namespace":                {func(t *testing.T) { replace(t, r.manifest, "kind: Namespace", "kind: Service") }, "begins with"},
 		"a manifest that is none":     {func(t *testing.T) { replace(t, r.manifest, "kind: Namespace", "kind: [") }, "document 0"},
@@ -229,10 +235,7 @@ func TestTheCheckFindsADamagedRelease(t *testing.T) {
 		}
 	})
 	t.Run("a binary that needs a loader", func(t *testing.T) {
-		if here.os != "linux" {
-			t.Skip("binaries are static on Linux alone")
-		}
-		if _, err := command(t.Context(), []string{"CGO_ENABLED=0"}, "go", "build", "-buildmode=pie", "-o", r.path(here.file()),
+		if _, err := command(t.Context(), []string{"CGO_ENABLED=0", "GOOS=linux"}, "go", "build", "-buildmode=pie", "-o", r.path(here.file()),
 			"./cmd/manager"); err != nil {
 			t.Fatal(err)
 		}
