@@ -259,7 +259,7 @@ func TestMetricsNeedAuthorization(t *testing.T) {
 
 func TestPeopleGetTheirRightsFromTheClustersOwnRoles(t *testing.T) {
 	all := standard("").mustRender(t)
-	for name, joins := range map[string]string{"kick-view": "view edit admin", "kick-edit": "edit admin", "kick-override": ""} {
+	for name, joins := range map[string]string{"kick-view": "view edit admin", "kick-edit": "edit admin", "kick-restart": "", "kick-override": ""} {
 		t.Run(name, func(t *testing.T) {
 			role := only(t, all, func(r *rbacv1.ClusterRole) bool { return r.Name == name })
 			for _, into := range []string{"view", "edit", "admin"} {
@@ -298,7 +298,7 @@ func TestWithoutTheWebhookEditingGivesNoRightToWriteRequests(t *testing.T) {
 
 func TestPeopleGetRolesInSomeNamespaces(t *testing.T) {
 	all := standard(`watchNamespaces: [shop]`).mustRender(t)
-	for _, name := range []string{"kick-view", "kick-edit", "kick-override"} {
+	for _, name := range []string{"kick-view", "kick-edit", "kick-restart", "kick-override"} {
 		only(t, all, func(r *rbacv1.Role) bool { return r.Name == name && r.Namespace == "shop" })
 	}
 }

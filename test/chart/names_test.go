@@ -204,7 +204,7 @@ func nameFaults(o any, name string) []string {
 
 func clusterScoped(o any) bool {
 	switch o.(type) {
-	case *rbacv1.ClusterRole, *rbacv1.ClusterRoleBinding,
+	case *rbacv1.ClusterRole, *rbacv1.ClusterRoleBinding, *admissionv1.MutatingWebhookConfiguration,
 		*admissionv1.ValidatingWebhookConfiguration, *apiextensionsv1.CustomResourceDefinition:
 		return true
 	}

@@ -37,9 +37,8 @@ func (m *machine) withdrawn() string {
 // rolled back.
 func (m *machine) withdraw() Step {
 	message := "the restart that " + m.withdrawn() + " asked for was withdrawn"
-	incomplete := m.standing != undecided && !m.standing.unwritten() && m.status.CurrentRollout.Revision == ""
-	if incomplete && !m.decidedSinceOpening() && len(Uncovered(&m.status, m.facts.Changes)) == 0 {
-		return m.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, message+", and the restart before it did not complete")
+	if m.lastFailed() && len(Uncovered(&m.status, m.facts.Changes)) == 0 {
+		return m.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, message+", and the restart before it had failed")
 	}
 	step := m.advance()
 	if step.Status.Phase == v1alpha1.PhaseNoLongerRequired {
@@ -47,4 +46,11 @@ func (m *machine) withdraw() Step {
 		step.Status = m.status
 	}
 	return step
+}
+
+// lastFailed reports whether the restart on record has failed and not recovered.
+func (m *machine) lastFailed() bool {
+	history := m.status.History
+	return m.standing != undecided && !m.standing.unwritten() && len(history) > 0 &&
+		history[0].Result != v1alpha1.ReasonSucceeded && (history[0].Failure != "" || m.status.CurrentRollout.Attempts >= maxAttempts)
 }

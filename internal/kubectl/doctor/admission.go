@@ -2,6 +2,8 @@ package doctor
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
@@ -19,6 +21,8 @@ var webhookNames = map[string]string{
 	"kickrequest.kick.dev": "the author and the override of a request are not checked",
 	"guard.kick.dev":       "restarts by others are not refused",
 	"rollback.kick.dev":    "other users can write an earlier restart date",
+	"redirect.kick.dev":    "restarts by others pass under the guard Redirect",
+	"sources.kick.dev":     "kubectl kick wait needs rights to Secrets and to the ledger",
 }
 
 const webhookRemedy = "helm upgrade --install kick charts/kick, with the values of the installation, brings the registration back"
@@ -39,7 +43,21 @@ func (p *Patient) registrations(ctx context.Context) (map[string]*admissionregis
 			}
 		}
 	}
-	return found, nil
+	return found, p.addMutating(ctx, found)
+}
+
+// addMutating adds the mutating webhooks, with the fields that the checks read.
+func (p *Patient) addMutating(ctx context.Context, found map[string]*admissionregistrationv1.ValidatingWebhook) error {
+	var list admissionregistrationv1.MutatingWebhookConfigurationList
+	err := p.Client.List(ctx, &list)
+	for _, configuration := range list.Items {
+		for _, webhook := range configuration.Webhooks {
+			if service := webhook.ClientConfig.Service; webhookNames[webhook.Name] != "" && service != nil && service.Namespace == p.Namespace {
+				found[webhook.Name] = &admissionregistrationv1.ValidatingWebhook{Name: webhook.Name, ClientConfig: webhook.ClientConfig}
+			}
+		}
+	}
+	return err
 }
 
 func (p *Patient) webhooks(ctx context.Context) {
@@ -53,7 +71,7 @@ func (p *Patient) webhooks(ctx context.Context) {
 		p.failed(err, "the registration of the webhooks")
 	} else {
 		missing := 0
-		for _, name := range []string{"kickpolicy.kick.dev", "kickrequest.kick.dev", "guard.kick.dev", "rollback.kick.dev"} {
+		for _, name := range slices.Sorted(maps.Keys(webhookNames)) {
 			if registered[name] == nil {
 				missing++
 				p.found(Problem, webhookRemedy, "%s is not registered with the API server, so %s", name, webhookNames[name])

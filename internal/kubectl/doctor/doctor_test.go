@@ -103,6 +103,8 @@ func healthy(t *testing.T) *hospital {
 			},
 		})
 	}
+	mutating, trusting := named(&admissionregistrationv1.MutatingWebhookConfiguration{}, "", "kick"), registration.Webhooks[0].ClientConfig
+	mutating.Webhooks = []admissionregistrationv1.MutatingWebhook{{Name: "redirect.kick.dev", ClientConfig: trusting}, {Name: "sources.kick.dev", ClientConfig: trusting}}
 	ledger := named(&v1alpha1.KickLedger{SourceNamespace: "shop"}, home, "shop")
 	ledger.Records = []v1alpha1.SourceRecord{{Kind: v1alpha1.Secret, Name: "db", Fingerprint: []byte("secret-digest")}}
 	certificate := named(&certmanagerv1.Certificate{}, home, "kick-webhook")
@@ -110,7 +112,7 @@ func healthy(t *testing.T) *hospital {
 	certificate.Status.Conditions = []certmanagerv1.CertificateCondition{{Type: certmanagerv1.CertificateConditionReady, Status: "True"}}
 	return &hospital{
 		objects: []client.Object{
-			manager, lease, registration, certificate, ledger, named(&corev1.Secret{}, home, "kick-fingerprint-key"),
+			manager, lease, registration, mutating, certificate, ledger, named(&corev1.Secret{}, home, "kick-fingerprint-key"),
 			named(&v1alpha1.KickPolicy{}, "shop", "web"),
 		},
 		version: "v1.37.2",
@@ -258,6 +260,7 @@ var cases = map[string]struct {
 	"a right lost": {func(_ *testing.T, h *hospital) { h.denied["patch deployments"] = true }, true, []string{"may not patch deployments.apps", "brings the roles back"}},
 	"no registration": {func(_ *testing.T, h *hospital) {
 		lose[*admissionregistrationv1.ValidatingWebhookConfiguration](h)
+		lose[*admissionregistrationv1.MutatingWebhookConfiguration](h)
 		h.answer = nil
 	}, true, []string{"guard.kick.dev is not registered", "asks no webhook", "brings the registration back"}},
 	"no answer": {func(_ *testing.T, h *hospital) {
