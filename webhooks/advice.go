@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/selection"
 )
 
 // surroundings holds the facts, besides the policy itself, that the warnings depend on.
@@ -22,13 +22,13 @@ type surroundings struct {
 	// policies are the other policies of the namespace, and workloads are all its workloads.
 	policies  []policy.Policy
 	workloads []neighbour
+	// listed is false if the workloads could not be read.
+	listed bool
 }
 
 // neighbour is a workload in the namespace of a policy.
 type neighbour struct {
-	// name is the kind and the name.
-	name        string
-	labels      labels.Set
+	selection.Candidate
 	annotations map[string]string
 }
 
@@ -37,7 +37,7 @@ type advised struct {
 	surroundings
 	spec   *v1alpha1.KickPolicySpec
 	parsed policy.Policy
-	// selected are the workloads that the policy selects, by name.
+	// selected are the workloads that the policy selects.
 	selected []neighbour
 }
 
@@ -45,24 +45,29 @@ type advised struct {
 func advise(judged *v1alpha1.KickPolicy, parsed policy.Policy, around surroundings) []string {
 	a := advised{surroundings: around, spec: &judged.Spec, parsed: parsed}
 	for _, workload := range around.workloads {
-		if parsed.SelectsWorkload(workload.labels) {
+		if parsed.SelectsWorkload(workload.Labels) {
 			a.selected = append(a.selected, workload)
 		}
 	}
-	slices.SortFunc(a.selected, func(a, b neighbour) int { return strings.Compare(a.name, b.name) })
-	var advice []string
-	for _, look := range []func(advised) []string{
-		atReservedNamespace, // nothing else matters there
-		atEverything,        // often written by mistake for "nothing"
-		atOverlap,           // a change here may not have the effect it would have alone
-		atOpenings,          // a schedule that waits for ever
-		atEndlessWindows,    // a window that is no limit, or forbids for ever
-		atQuiet,             // a quiet period that is never waited for
-		atGitOps,            // a restart that the tool may undo half way
-	} {
-		advice = append(advice, look(a)...)
-	}
-	return advice
+	return slices.Concat(
+		atReservedNamespace(a), // nothing else matters there
+		atSelection(a),         // a typo, or {} written for "nothing"
+		atOverlap(a),           // a change here may not have the effect it would have alone
+		SpecAdvice(a.spec, parsed, a.now),
+		atGitOps(a), // a restart that the tool may undo half way
+	)
+}
+
+// SpecAdvice returns the warnings for a valid policy that need nothing but its spec.
+func SpecAdvice(spec *v1alpha1.KickPolicySpec, parsed policy.Policy, now time.Time) []string {
+	a := advised{surroundings: surroundings{now: now}, spec: spec, parsed: parsed}
+	return slices.Concat(
+		atOpenings(a),             // a schedule that waits for ever
+		atEndlessWindows(a),       // a window that is no limit, or forbids for ever
+		parsed.Schedule.Over(now), // a freeze of last year
+		atRewrittenDates(a),       // a freeze that ends a day early
+		atQuiet(a),                // a quiet period that is never waited for
+	)
 }
 
 func atReservedNamespace(a advised) []string {
@@ -74,12 +79,22 @@ func atReservedNamespace(a advised) []string {
 
 var selectorPath = field.NewPath("spec", "discovery", "workloadSelector")
 
-func atEverything(a advised) []string {
+func atSelection(a advised) []string {
 	selector := &a.spec.Discovery.WorkloadSelector
-	if len(selector.MatchLabels)+len(selector.MatchExpressions) > 0 {
+	if len(selector.MatchLabels)+len(selector.MatchExpressions) == 0 {
+		return []string{fmt.Sprintf("%s: {} selects every Deployment, StatefulSet and DaemonSet of the namespace", selectorPath)}
+	}
+	if !a.listed || a.reserved {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s: {} selects every Deployment, StatefulSet and DaemonSet of the namespace", selectorPath)}
+	candidates := make([]selection.Candidate, len(a.workloads))
+	for i, workload := range a.workloads {
+		candidates[i] = workload.Candidate
+	}
+	if found := selection.OfWorkloads(selector, candidates); found.Reason != v1alpha1.ReasonMatched {
+		return []string{found.Message}
+	}
+	return nil
 }
 
 func atOverlap(a advised) []string {
@@ -88,13 +103,13 @@ func atOverlap(a advised) []string {
 		var shared []string
 		for _, workload := range a.selected {
 			// A suspended policy or a dry run does not apply beside an active policy.
-			if len(policy.ScopeOf([]policy.Policy{a.parsed, other}, workload.labels).Policies) > 1 {
-				shared = append(shared, workload.name)
+			if len(policy.ScopeOf([]policy.Policy{a.parsed, other}, workload.Labels).Policies) > 1 {
+				shared = append(shared, workload.Name)
 			}
 		}
 		if len(shared) > 0 {
 			advice = append(advice, fmt.Sprintf("%s: KickPolicy %s selects %s, too; a restart then needs both policies to permit it",
-				selectorPath, other.Name, few(shared)))
+				selectorPath, other.Name, selection.Few(shared)))
 		}
 	}
 	slices.Sort(advice)
@@ -116,6 +131,18 @@ func atEndlessWindows(a advised) []string {
 		window := a.spec.Schedule.Windows[i]
 		advice = append(advice, fmt.Sprintf("%s: begins again before its %s are over, so it is always active",
 			windowsPath.Index(i), window.Duration))
+	}
+	return advice
+}
+
+// atRewrittenDates finds dates that lacked their quotes. Some YAML tools turn such a date into midnight in UTC.
+func atRewrittenDates(a advised) []string {
+	var advice []string
+	for i, window := range a.spec.Schedule.Windows {
+		if date, midnight := strings.CutSuffix(window.Until, "T00:00:00Z"); midnight {
+			advice = append(advice, fmt.Sprintf("%s.until: ends as %s begins in UTC; to include that day write %q, with the quotes",
+				windowsPath.Index(i), date, date))
+		}
 	}
 	return advice
 }
@@ -145,12 +172,12 @@ func atGitOps(a advised) []string {
 		var deployed []string
 		for _, workload := range a.selected {
 			if slices.ContainsFunc(marks[provider], workload.carries) {
-				deployed = append(deployed, workload.name)
+				deployed = append(deployed, workload.Name)
 			}
 		}
 		if len(deployed) > 0 {
 			advice = append(advice, fmt.Sprintf("spec.gitOps.provider: None, but %s carries the marks of %s, "+
-				"for which no restart will wait; %s or Auto would", few(deployed), provider, provider))
+				"for which no restart will wait; %s or Auto would", selection.Few(deployed), provider, provider))
 		}
 	}
 	return advice
@@ -158,13 +185,5 @@ func atGitOps(a advised) []string {
 
 func (n neighbour) carries(mark string) bool {
 	_, annotated := n.annotations[mark]
-	return annotated || n.labels.Has(mark)
-}
-
-// few names the first of a list and counts the others.
-func few(names []string) string {
-	if len(names) == 1 {
-		return names[0]
-	}
-	return fmt.Sprintf("%s (and %d more)", names[0], len(names)-1)
+	return annotated || n.Labels.Has(mark)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/selection"
 )
 
 func parse(t testing.TB, p *v1alpha1.KickPolicy) policy.Policy {
@@ -22,14 +23,14 @@ func parse(t testing.TB, p *v1alpha1.KickPolicy) policy.Policy {
 }
 
 func app(name string) neighbour {
-	return neighbour{name: "Deployment " + name, labels: labels.Set{"app": name}}
+	return neighbour{Candidate: selection.Candidate{Name: "Deployment " + name, Labels: labels.Set{"app": name}}}
 }
 
 // marked is a workload with a label, and an annotation, of which one may be empty.
 func marked(name, label, annotation string) neighbour {
 	n := app(name)
 	if label != "" {
-		n.labels[label] = "x"
+		n.Labels[label] = "x"
 	}
 	if annotation != "" {
 		n.annotations = map[string]string{annotation: "x"}
@@ -54,7 +55,7 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 			s.Restart.QuietPeriod, s.Restart.MaxQuiet = &v1alpha1.Duration{Duration: quiet}, &v1alpha1.Duration{Duration: most}
 		})
 	}
-	workloads := func(workloads ...neighbour) surroundings { return surroundings{workloads: workloads} }
+	workloads := func(workloads ...neighbour) surroundings { return surroundings{workloads: workloads, listed: true} }
 	beside := func(p *v1alpha1.KickPolicy, workloads ...neighbour) surroundings {
 		p.Name = "other"
 		return surroundings{policies: []policy.Policy{parse(t, p)}, workloads: workloads}
@@ -72,8 +73,13 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 		want   []string
 	}{
 		"a plain policy":                    {web(nil), workloads(app("web"), app("db")), nil},
-		"in KICK's own namespace":           {web(nil), surroundings{reserved: true}, []string{"metadata.namespace: this is KICK's own namespace, where no policy manages anything"}},
+		"in KICK's own namespace":           {web(nil), surroundings{reserved: true, listed: true}, []string{"metadata.namespace: this is KICK's own namespace, where no policy manages anything"}},
 		"the selector {}":                   {policyOf(metav1.LabelSelector{}), surroundings{}, []string{wildcard}},
+		"a selector that misses":            {web(nil), workloads(app("db")), []string{"spec.discovery.workloadSelector: app=web selects no workload; labels that exist there: app=db"}},
+		"workloads that could not be read":  {web(nil), surroundings{}, nil},
+		"a freeze to come":                  {windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, From: "2026-12-20", Until: "2027-01-04"}), surroundings{}, nil},
+		"a freeze that is over":             {windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, Until: "2026-01-04"}), surroundings{}, []string{"spec.schedule.windows[0]: the freeze until the end of 2026-01-04 (UTC) is over; remove it"}},
+		"a date that a tool has rewritten":  {windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, Until: "2027-01-04T00:00:00Z"}), surroundings{}, []string{`spec.schedule.windows[0].until: ends as 2027-01-04 begins in UTC; to include that day write "2027-01-04", with the quotes`}},
 		"an overlap":                        {web(nil), beside(web(nil), app("web")), []string{shared}},
 		"an overlap with {}":                {web(nil), beside(policyOf(metav1.LabelSelector{}), app("web"), app("db")), []string{shared}},
 		"a dry run beside it":               {web(func(s *v1alpha1.KickPolicySpec) { s.DryRun = true }), beside(web(nil), app("web")), nil},

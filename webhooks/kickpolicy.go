@@ -113,10 +113,9 @@ func (v *kickPolicyValidator) surroundings(ctx context.Context, judged *v1alpha1
 		return around, err
 	}
 	for _, w := range workloads {
-		around.workloads = append(around.workloads, neighbour{
-			name: string(w.Key.Kind) + " " + w.Key.Name, labels: w.Labels(), annotations: w.Object().GetAnnotations(),
-		})
+		around.workloads = append(around.workloads, neighbour{Candidate: w.Candidate(), annotations: w.Object().GetAnnotations()})
 	}
+	around.listed = true
 	return around, nil
 }
 

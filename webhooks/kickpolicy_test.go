@@ -105,38 +105,31 @@ var malformedWindows = map[string]struct {
 	window      v1alpha1.Window
 	field, text string
 }{
-	"a range of days that wraps":          {open("0 0 * * sat-sun", "1h", ""), "cron", "beyond end of range"},
-	"Sunday as 7":                         {open("0 0 * * 7", "1h", ""), "cron", "0 (Sunday) to 6"},
-	"a range to 7":                        {open("30 10 * * 1-7", "1h", ""), "cron", "0 (Sunday) to 6"},
 	"a zone before the fields":            {open("TZ=Europe/Paris 0 2 * * *", "1h", ""), "cron", "in the field timeZone"},
 	"a zone in both places":               {open("TZ=Europe/Paris 0 2 * * *", "1h", "Europe/Paris"), "cron", "in the field timeZone"},
 	"a cron zone before the fields":       {open("CRON_TZ=UTC 0 2 * * *", "1h", ""), "cron", "in the field timeZone"},
 	"nothing but a zone":                  {open("TZ=UTC", "1h", ""), "cron", "in the field timeZone"},
 	"nothing but the beginning of a zone": {open("TZ=", "1h", ""), "cron", "in the field timeZone"},
-	"a descriptor":                        {open("@daily", "1h", ""), "cron", "descriptors are not supported"},
-	"a descriptor with an interval":       {open("@every 1h", "1h", ""), "cron", "descriptors are not supported"},
-	"a descriptor after a space":          {open(" @hourly", "1h", ""), "cron", "descriptors are not supported"},
+	"a descriptor with an interval":       {open("@every 1h", "1h", ""), "cron", `write @hourly`},
 	"no expression":                       {open("", "1h", ""), "cron", "has 0 fields; write five"},
 	"four fields":                         {open("0 2 * *", "1h", ""), "cron", "has 4 fields"},
 	"six fields, with seconds":            {open("0 0 2 * * *", "1h", ""), "cron", "has 6 fields"},
-	"minute 60":                           {open("60 2 * * *", "1h", ""), "cron", "above maximum (59)"},
-	"hour 24":                             {open("0 24 * * *", "1h", ""), "cron", "above maximum (23)"},
-	"day 0":                               {open("0 2 0 * *", "1h", ""), "cron", "below minimum (1)"},
-	"day 32":                              {open("0 2 32 * *", "1h", ""), "cron", "above maximum (31)"},
-	"month 13":                            {open("0 2 * 13 *", "1h", ""), "cron", "above maximum (12)"},
-	"a negative minute":                   {open("-5 2 * * *", "1h", ""), "cron", "failed to parse"},
-	"a step of 0":                         {open("*/0 2 * * *", "1h", ""), "cron", "step of range should be a positive number"},
-	"a name of no day":                    {open("0 2 * * funday", "1h", ""), "cron", "failed to parse"},
-	"words":                               {open("every night at two o'clock", "1h", ""), "cron", "failed to parse"},
+	"minute 60":                           {open("60 2 * * *", "1h", ""), "cron", `write 0 to 59`},
+	"hour 24":                             {open("0 24 * * *", "1h", ""), "cron", `write 0 to 23`},
+	"day 0":                               {open("0 2 0 * *", "1h", ""), "cron", `write 1 to 31`},
+	"day 32":                              {open("0 2 32 * *", "1h", ""), "cron", `write 1 to 31`},
+	"month 13":                            {open("0 2 * 13 *", "1h", ""), "cron", `write 1 to 12`},
+	"a negative minute":                   {open("-5 2 * * *", "1h", ""), "cron", `the minute cannot be "-5"`},
+	"a step of 0":                         {open("*/0 2 * * *", "1h", ""), "cron", `a step such as */15`},
+	"a name of no day":                    {open("0 2 * * funday", "1h", ""), "cron", `the day of the week cannot be "funday"`},
+	"words":                               {open("every night at two o'clock", "1h", ""), "cron", `the minute cannot be "every"`},
 	"the 30th of February":                {open("0 0 30 2 *", "1h", ""), "cron", "no date ever matches"},
 	"the 31st of short months":            {open("0 0 31 4,6,9,11 *", "1h", ""), "cron", "no date ever matches"},
-	"no duration":                         {open("0 2 * * *", "", ""), "duration", "must be a duration such as 90m"},
-	"a duration in days":                  {open("0 2 * * *", "3d", ""), "duration", "days are written in hours"},
-	"a duration without a unit":           {open("0 2 * * *", "90", ""), "duration", "must be a duration such as 90m"},
-	"a duration in words":                 {open("0 2 * * *", "two hours", ""), "duration", "must be a duration such as 90m"},
-	"a duration beyond all times":         {open("0 2 * * *", "9999999999h", ""), "duration", "must be a duration such as 90m"},
+	"no duration":                         {open("0 2 * * *", "", ""), "duration", `such as 90s`},
+	"a duration without a unit":           {open("0 2 * * *", "90", ""), "duration", `such as 90s`},
+	"a duration in words":                 {open("0 2 * * *", "two hours", ""), "duration", `such as 90s`},
 	"no time at all":                      {open("0 2 * * *", "0s", ""), "duration", "must be positive"},
-	"less than no time":                   {open("0 2 * * *", "-1h", ""), "duration", "must be positive"},
+	"less than no time":                   {open("0 2 * * *", "-1h", ""), "duration", `such as 90s`},
 	"an unknown zone":                     {open("0 2 * * *", "1h", "Europe/Atlantis"), "timeZone", "IANA"},
 	"the zone of the process":             {open("0 2 * * *", "1h", "Local"), "timeZone", "depends on where KICK runs"},
 	"the zone of the process in small":    {open("0 2 * * *", "1h", "local"), "timeZone", "depends on where KICK runs"},
@@ -157,7 +150,7 @@ func TestMalformedWindowsAreRefusedWithTheirPlace(t *testing.T) {
 }
 
 func TestAllFaultsAreReportedAtOnce(t *testing.T) {
-	policy := scheduled(window("Maybe", "TZ=UTC", "3d", "Local"), open("0 2 * * *", "1h", ""), open("0 0 30 2 *", "1h", ""))
+	policy := scheduled(window("Maybe", "TZ=UTC", "3", "Local"), open("0 2 * * *", "1h", ""), open("0 0 30 2 *", "1h", ""))
 	policy.Spec.Discovery.WorkloadSelector = matching("a b", "c d")
 	dependencies := expression("app", "In")
 	policy.Spec.Discovery.DependencySelector = &dependencies
@@ -166,7 +159,7 @@ func TestAllFaultsAreReportedAtOnce(t *testing.T) {
 		{"spec.discovery.workloadSelector.matchLabels", "c d"},
 		{"spec.discovery.dependencySelector.matchExpressions[0].values", "must be specified"},
 		{"spec.schedule.windows[0].cron", "timeZone"},
-		{"spec.schedule.windows[0].duration", "72h"},
+		{"spec.schedule.windows[0].duration", "units"},
 		{"spec.schedule.windows[0].timeZone", "where KICK runs"},
 		{"spec.schedule.windows[0].kind", "Allow"},
 		{"spec.schedule.windows[2].cron", "no date ever matches"},
@@ -211,7 +204,7 @@ func TestAnUpdateIsRefusedOnlyForFaultsItBrings(t *testing.T) {
 	worse := policyOf(metav1.LabelSelector{MatchLabels: map[string]string{"app": "a b", "tier": "c d"}})
 	labelled := bad.DeepCopy()
 	labelled.Labels = map[string]string{"team": "x"}
-	fine, broken, other := open("0 2 * * *", "1h", ""), open("0 2 * * 7", "1h", ""), open("0 0 30 2 *", "1h", "")
+	fine, broken, other := open("0 2 * * *", "1h", ""), open("0 2 * * 8", "1h", ""), open("0 0 30 2 *", "1h", "")
 	for name, tc := range map[string]struct {
 		old, updated *v1alpha1.KickPolicy
 		faults       int
@@ -227,7 +220,7 @@ func TestAnUpdateIsRefusedOnlyForFaultsItBrings(t *testing.T) {
 		"a bad window removed before another": {scheduled(other, broken), scheduled(broken), 0},
 		"a bad window doubled":                {scheduled(broken), scheduled(broken, broken), 1},
 		"a bad window made bad otherwise":     {scheduled(broken), scheduled(other), 1},
-		"a second fault in a bad window":      {scheduled(broken), scheduled(open("0 2 * * 7", "3d", "")), 1},
+		"a second fault in a bad window":      {scheduled(broken), scheduled(open("0 2 * * 8", "3", "")), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := addedFaults(ValidateKickPolicy(tc.old), ValidateKickPolicy(tc.updated)); len(got) != tc.faults {

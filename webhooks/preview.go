@@ -22,8 +22,3 @@ func Advice(ctx context.Context, reader client.Reader, clock Clock, namespace st
 	}
 	return validator.advice(ctx, judged, parsed)
 }
-
-// Refusal returns the error with which the webhook would refuse a new policy, or nil. It needs no cluster.
-func Refusal(created *v1alpha1.KickPolicy) error {
-	return invalidPolicy(created, ValidateKickPolicy(created))
-}

@@ -18,6 +18,7 @@ import (
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/report"
 )
@@ -50,6 +51,8 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	r.conditions(ctx, &status, present, parsed, faults)
 	again := r.setOpenings(&status, parsed)
 	result, err := r.count(ctx, &status, present, parsed)
+	showMiss(&status)
+	r.setCurrent(&status, present, parsed.Schedule)
 	if again > 0 && (result.RequeueAfter == 0 || again < result.RequeueAfter) {
 		result.RequeueAfter = again
 	}
@@ -82,6 +85,9 @@ func (r *Controller) conditions(
 ) {
 	ready, stalled := metav1.ConditionTrue, metav1.ConditionFalse
 	reason, message := v1alpha1.ReasonSucceeded, "the policy is in force"
+	if freeze := parsed.Schedule.Freeze(r.Now()); freeze != "" {
+		message += ", and " + freeze
+	}
 	switch {
 	case present.Namespace == r.Scopes.Reserved:
 		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
@@ -125,14 +131,14 @@ func (r *Controller) set(status *v1alpha1.KickPolicyStatus, present *v1alpha1.Ki
 const maxOpenings = 3
 
 // setOpenings writes the next openings to the status, and returns the time until the list needs a refresh. That is the start of
-// the first opening, or a day at most: the clock may jump, and later openings come within the horizon.
+// the first opening, the next date of a window, or a day at most: the clock may jump, and later openings come within the horizon.
 func (r *Controller) setOpenings(status *v1alpha1.KickPolicyStatus, parsed policy.Policy) time.Duration {
 	status.NextOpenings = nil
 	if len(parsed.Schedule.Windows()) == 0 {
 		return 0
 	}
 	now := r.Now()
-	again := 24 * time.Hour
+	again := instant.Earliest(now.Add(24*time.Hour), parsed.Schedule.NextDate(now)).Sub(now)
 	for i, span := range parsed.Schedule.Upcoming(now, maxOpenings) {
 		opening := v1alpha1.Opening{From: span.From.Format(time.RFC3339)}
 		if !span.To.IsZero() {
@@ -147,18 +153,23 @@ func (r *Controller) setOpenings(status *v1alpha1.KickPolicyStatus, parsed polic
 }
 
 // count samples how many workloads and sources the policy covers: at once for a new generation, and otherwise no more
-// often than once in a samplePeriod.
+// often than once in a samplePeriod. A selector that missed is cleared at once, because somebody is mending labels and watches.
 func (r *Controller) count(
 	ctx context.Context, status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, parsed policy.Policy,
 ) (ctrl.Result, error) {
 	name := client.ObjectKeyFromObject(present)
 	fresh := present.Status.ObservedGeneration == present.Generation
-	if wait := r.sampled[name].Add(samplePeriod).Sub(r.Now()); fresh && wait > 0 {
+	wait := r.sampled[name].Add(samplePeriod).Sub(r.Now())
+	early := fresh && wait > 0
+	if early && matchReason(status) == v1alpha1.ReasonMatched {
 		return ctrl.Result{RequeueAfter: wait}, nil
 	}
-	found, err := r.survey(ctx, present.Namespace, parsed)
+	found, err := r.survey(ctx, present, parsed)
 	if err != nil {
 		return ctrl.Result{}, err
+	}
+	if early && matchReason(status) == found.match.Reason {
+		return ctrl.Result{RequeueAfter: wait}, nil
 	}
 	if r.sampled == nil {
 		r.sampled = map[types.NamespacedName]time.Time{}
@@ -166,5 +177,6 @@ func (r *Controller) count(
 	r.sampled[name] = r.Now()
 	status.MatchedWorkloads, status.ObservedSources = &found.workloads, &found.sources
 	r.setExclusive(status, present, found.shared)
+	r.setMatch(status, present, found.match)
 	return ctrl.Result{}, nil
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/selection"
 )
 
 // survey counts the workloads and sources that a policy covers.
@@ -22,48 +22,80 @@ type survey struct {
 	workloads, sources int32
 	// shared counts, for each other policy, the workloads that both select.
 	shared map[string]int
+	match  selection.Finding
 }
 
-func (r *Controller) survey(ctx context.Context, namespace string, parsed policy.Policy) (survey, error) {
-	found := survey{shared: map[string]int{}}
-	policies, err := r.Scopes.Policies(ctx, namespace)
-	if err != nil || namespace == r.Scopes.Reserved {
-		return found, err
+func (r *Controller) survey(ctx context.Context, present *v1alpha1.KickPolicy, parsed policy.Policy) (survey, error) {
+	switch {
+	case present.Namespace == r.Scopes.Reserved:
+		return survey{match: selection.Finding{Reason: v1alpha1.ReasonReservedNamespace, Message: "no policy selects anything here"}}, nil
+	case !parsed.SelectorsValid:
+		return survey{match: selection.Finding{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector does not parse"}}, nil
 	}
-	list, err := r.Scopes.Workloads.InNamespace(ctx, namespace)
-	if err != nil {
-		return found, err
+	t := tally{shared: map[string]int{}, consumed: map[source.Key]labels.Set{}}
+	if err := r.add(ctx, &t, present.Namespace, parsed); err != nil {
+		return survey{}, err
 	}
-	admitted := map[deps.Source]bool{}
-	for _, w := range list {
-		if !parsed.SelectsWorkload(w.Labels()) {
-			continue
-		}
-		found.workloads++
-		for _, other := range policies {
-			if other.Name != parsed.Name && other.SelectsWorkload(w.Labels()) {
-				found.shared[other.Name]++
-			}
-		}
-		if err := r.admit(ctx, w, parsed, admitted); err != nil {
-			return found, err
+	discovery := &present.Spec.Discovery
+	found := survey{workloads: t.selected, shared: t.shared, match: selection.OfWorkloads(&discovery.WorkloadSelector, t.candidates)}
+	if finding, misses := selection.OfSources(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
+		found.match = finding
+	}
+	for _, sourceLabels := range t.consumed {
+		if parsed.AdmitsSource(sourceLabels) {
+			found.sources++
 		}
 	}
-	found.sources = int32(len(admitted)) //nolint:gosec // a count of objects in one namespace
 	return found, nil
 }
 
-// admit adds the existing sources of a workload that count for the policy.
-func (r *Controller) admit(
-	ctx context.Context, w *workload.Workload, parsed policy.Policy, admitted map[deps.Source]bool,
-) error {
+// tally collects the facts for a survey.
+type tally struct {
+	candidates []selection.Candidate
+	selected   int32
+	shared     map[string]int
+	// consumed holds the labels of the sources that the selected workloads consume.
+	consumed map[source.Key]labels.Set
+}
+
+// add adds the workloads of a namespace to a tally.
+func (r *Controller) add(ctx context.Context, t *tally, namespace string, parsed policy.Policy) error {
+	policies, err := r.Scopes.Policies(ctx, namespace)
+	if err != nil {
+		return err
+	}
+	list, err := r.Scopes.Workloads.InNamespace(ctx, namespace)
+	if err != nil {
+		return err
+	}
+	for _, w := range list {
+		t.candidates = append(t.candidates, w.Candidate())
+		if !parsed.SelectsWorkload(w.Labels()) {
+			continue
+		}
+		t.selected++
+		for _, other := range policies {
+			if other.Name != parsed.Name && other.SelectsWorkload(w.Labels()) {
+				t.shared[other.Name]++
+			}
+		}
+		if err := r.addSources(ctx, t, w); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addSources adds the existing sources of a workload to a tally.
+func (r *Controller) addSources(ctx context.Context, t *tally, w *workload.Workload) error {
 	for _, reference := range w.References() {
-		metadata, err := r.Scopes.Sources.Metadata(ctx, source.Key{Namespace: w.Key.Namespace, Source: reference.Source})
+		key := source.Key{Namespace: w.Key.Namespace, Source: reference.Source}
+		metadata, err := r.Scopes.Sources.Metadata(ctx, key)
 		if err != nil {
 			return err
 		}
-		if metadata != nil && parsed.AdmitsSource(labels.Set(metadata.Labels)) {
-			admitted[reference.Source] = true
+		if metadata != nil {
+			t.consumed[key] = metadata.Labels
 		}
 	}
 	return nil

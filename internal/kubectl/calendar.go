@@ -1,13 +1,18 @@
 package kubectl
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/schedule"
 	"github.com/kick-dev/kick/internal/kubectl/calendar"
 )
 
@@ -16,41 +21,81 @@ const maxDays = 366
 
 func newCalendar(c *connection) *cobra.Command {
 	var (
-		days int
-		zone string
-		as   format
+		files policyFiles
+		days  int
+		zone  string
+		as    format
 	)
 	cmd := &cobra.Command{
-		Use:     "calendar KICKPOLICY",
-		Short:   "Show when a policy is open",
-		Long:    "Shows when the schedule of a policy is open over the next days: as text, as an SVG drawing or as a page of one file.",
-		Example: "  kubectl kick calendar web -n shop\n  kubectl kick calendar web --days 31 -o html > web.html",
-		Args:    cobra.ExactArgs(1),
+		Use:   "calendar (KICKPOLICY | -f FILE [KICKPOLICY])",
+		Short: "Show when a policy is open",
+		Long:  "Shows when the schedule of a policy is open over the next days: as text, as an SVG drawing or as a page of one file.",
+		Example: "  kubectl kick calendar web -n shop\n  kubectl kick calendar web --days 31 -o html > web.html\n" +
+			"  kubectl kick calendar -f policy.yaml",
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, arguments []string) error {
 			if days < 1 || days > maxDays {
 				return fmt.Errorf("--days must be between 1 and %d", maxDays)
 			}
 			var in *time.Location
-			if zone != "" {
+			if strings.EqualFold(zone, "Local") {
+				in = time.Local
+			} else if zone != "" {
 				var err error
-				if in, err = time.LoadLocation(zone); err != nil {
-					return fmt.Errorf("--time-zone: %q is not a known time zone; name one such as Europe/Berlin", zone)
+				if in, err = schedule.ParseZone(zone); err != nil {
+					return fmt.Errorf("--time-zone: %q %w", zone, err)
 				}
 			}
-			s, err := c.open()
+			of, now, err := c.policyToDraw(cmd.Context(), &files, strings.Join(arguments, ""))
 			if err != nil {
 				return err
 			}
-			of := &v1alpha1.KickPolicy{}
-			if err := s.client.Get(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: arguments[0]}, of); err != nil {
-				return fmt.Errorf("get the policy %s of namespace %s: %w", arguments[0], s.namespace, err)
-			}
-			made := calendar.Of(of, s.now(), days, in)
+			made := calendar.Of(of, now, days, in)
 			return write(c.streams.Out, as, made, made.WriteText)
 		},
 	}
+	files.addFlags(cmd)
 	cmd.Flags().IntVar(&days, "days", 14, "How many days, from today on")
 	cmd.Flags().StringVar(&zone, "time-zone", "", "Show times of this zone; the default is the zone of the windows, or UTC")
 	formatFlag(cmd, &as, formatText, formatSVG, formatHTML)
 	return cmd
+}
+
+// policyToDraw reads a policy and the time from the cluster. With files it needs no cluster, and no name if they hold one policy.
+func (c *connection) policyToDraw(ctx context.Context, files *policyFiles, name string) (*v1alpha1.KickPolicy, time.Time, error) {
+	if len(files.names) > 0 {
+		policies, err := files.read(ctx, c.streams.In)
+		if err != nil {
+			return nil, time.Time{}, err
+		}
+		of, err := pickPolicy(policies, *c.flags.Namespace, name)
+		return of, time.Now(), err
+	}
+	if name == "" {
+		return nil, time.Time{}, errors.New("name a policy, as in kubectl kick calendar web, or a file with -f")
+	}
+	s, err := c.open()
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	of := &v1alpha1.KickPolicy{}
+	if err := s.client.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, of); err != nil {
+		return nil, time.Time{}, fmt.Errorf("get the policy %s of namespace %s: %w", name, s.namespace, err)
+	}
+	return of, s.now(), nil
+}
+
+// pickPolicy finds the one policy with a namespace and a name. An empty namespace or name fits any.
+func pickPolicy(policies []*v1alpha1.KickPolicy, namespace, name string) (*v1alpha1.KickPolicy, error) {
+	var choices []string
+	for _, p := range policies {
+		choices = append(choices, strings.TrimSuffix(p.Name+" -n "+p.Namespace, " -n "))
+	}
+	policies = slices.DeleteFunc(policies, func(p *v1alpha1.KickPolicy) bool {
+		return name != "" && p.Name != name || namespace != "" && p.Namespace != "" && p.Namespace != namespace
+	})
+	if len(policies) != 1 {
+		return nil, fmt.Errorf("name one of the policies in the files: %s", strings.Join(choices, ", "))
+	}
+	return policies[0], nil
 }

@@ -1,39 +1,30 @@
 package kubectl
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
-	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/preview"
-	"github.com/kick-dev/kick/internal/kubectl/shape"
 	"github.com/kick-dev/kick/webhooks"
 )
 
 func newPreview(c *connection) *cobra.Command {
 	var (
-		files   []string
+		files   policyFiles
 		offline bool
 		as      format
 	)
@@ -43,130 +34,21 @@ func newPreview(c *connection) *cobra.Command {
 		Long: "Checks KickPolicies as the API server and the webhook would, and shows what they would do: which workloads and\n" +
 			"sources they would manage, which other policies select those, whose Pods are stale now, and when the schedule\n" +
 			"opens. A malformed policy gets the errors of the webhook, and no cluster is needed for that. Nothing is stored.",
-		Example: "  kubectl kick preview -f policy.yaml\n  kubectl kick preview --offline -f - < policies.yaml",
+		Example: "  kubectl kick preview -f policy.yaml\n  kubectl kick preview --offline -R -f manifests/",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			policies, err := readPolicies(cmd.Context(), c.streams.In, files)
+			policies, err := files.read(cmd.Context(), c.streams.In)
 			if err != nil {
 				return err
 			}
 			return c.preview(cmd.Context(), policies, offline, as)
 		},
 	}
-	cmd.Flags().StringArrayVarP(&files, "filename", "f", nil, "File with KickPolicies, or - for standard input; may be repeated")
+	files.addFlags(cmd)
 	cmd.Flags().BoolVar(&offline, "offline", false, "Only check, without a cluster")
 	formatFlag(cmd, &as, formatText, formatJSON, formatYAML)
 	utilruntime.Must(cmd.MarkFlagRequired("filename"))
 	return cmd
-}
-
-// readPolicies reads and checks every KickPolicy of the files. All faults of all of them are reported together.
-func readPolicies(ctx context.Context, in io.Reader, files []string) ([]*v1alpha1.KickPolicy, error) {
-	checker, err := shape.Of("KickPolicy")
-	if err != nil {
-		return nil, err
-	}
-	var policies []*v1alpha1.KickPolicy
-	var faults []error
-	for _, file := range files {
-		documents, err := readDocuments(in, file)
-		if err != nil {
-			return nil, err
-		}
-		for _, document := range documents {
-			parsed, err := parsePolicies(ctx, checker, document)
-			if err != nil {
-				faults = append(faults, fmt.Errorf("%s: %w", file, err))
-			}
-			policies = append(policies, parsed...)
-		}
-	}
-	if len(policies) == 0 && len(faults) == 0 {
-		return nil, fmt.Errorf("no KickPolicy in %s", strings.Join(files, ", "))
-	}
-	return policies, errors.Join(faults...)
-}
-
-func readDocuments(in io.Reader, file string) ([][]byte, error) {
-	if file != "-" {
-		opened, err := os.Open(file) //nolint:gosec // the user names it
-		if err != nil {
-			return nil, err
-		}
-		defer opened.Close() //nolint:errcheck // read only
-		in = opened
-	}
-	reader := utilyaml.NewYAMLReader(bufio.NewReader(in))
-	var documents [][]byte
-	for {
-		document, err := reader.Read()
-		if errors.Is(err, io.EOF) {
-			return documents, nil
-		}
-		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", file, err)
-		}
-		documents = append(documents, document)
-	}
-}
-
-// parsePolicies reads the KickPolicies of a document, which may be a list as kubectl get writes it.
-func parsePolicies(ctx context.Context, checker *shape.Schema, document []byte) ([]*v1alpha1.KickPolicy, error) {
-	object := map[string]any{}
-	if err := yaml.UnmarshalStrict(document, &object); err != nil {
-		return nil, fmt.Errorf("is not valid YAML: %w", err)
-	}
-	items, isList := object["items"].([]any)
-	if !isList {
-		items = []any{object}
-	}
-	var policies []*v1alpha1.KickPolicy
-	var faults []error
-	for _, item := range items {
-		object, _ := item.(map[string]any)
-		parsed, err := parsePolicy(ctx, checker, object)
-		switch {
-		case err != nil:
-			faults = append(faults, err)
-		case parsed != nil:
-			policies = append(policies, parsed)
-		}
-	}
-	return policies, errors.Join(faults...)
-}
-
-// parsePolicy returns nil for an object of another kind. For an invalid policy it returns the errors of the API server and the webhook.
-func parsePolicy(ctx context.Context, checker *shape.Schema, object map[string]any) (*v1alpha1.KickPolicy, error) {
-	version, _ := object["apiVersion"].(string)
-	group, _, _ := strings.Cut(version, "/")
-	switch {
-	case object["kind"] != "KickPolicy" || group != v1alpha1.GroupVersion.Group:
-		return nil, nil //nolint:nilnil // documented: no policy, no error
-	case version != v1alpha1.GroupVersion.String():
-		return nil, fmt.Errorf("no matches for kind \"KickPolicy\" in version %q: write %s", version, v1alpha1.GroupVersion)
-	}
-	metadata, _ := object["metadata"].(map[string]any)
-	name, _ := metadata["name"].(string)
-	if unknown := checker.Prune(object); len(unknown) > 0 {
-		return nil, fmt.Errorf("KickPolicy %q has unknown fields, which the API server would drop: %s", name, strings.Join(unknown, ", "))
-	}
-	var refusal error
-	if faults := checker.Check(ctx, object); len(faults) > 0 {
-		refusal = apierrors.NewInvalid(schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: "KickPolicy"}, name, faults)
-	}
-	parsed := &v1alpha1.KickPolicy{}
-	encoded, err := json.Marshal(object)
-	if err == nil {
-		err = json.Unmarshal(encoded, parsed) // Unlike the unstructured converter, it names the field in its errors.
-	}
-	switch {
-	case err == nil:
-		return parsed, errors.Join(refusal, webhooks.Refusal(parsed))
-	case refusal != nil:
-		return nil, refusal
-	default:
-		return nil, fmt.Errorf("KickPolicy %q: %w", name, err)
-	}
 }
 
 func (c *connection) preview(ctx context.Context, policies []*v1alpha1.KickPolicy, offline bool, as format) error {
@@ -210,6 +92,7 @@ func (s *session) previewOf(ctx context.Context, p *v1alpha1.KickPolicy, offline
 	}
 	if offline {
 		report.Schedule = preview.ScheduleOf(parsed.Schedule, time.Now())
+		report.Warnings = webhooks.SpecAdvice(&p.Spec, parsed, time.Now())
 		report.Namespace = cmp.Or(p.Namespace, metav1.NamespaceDefault)
 		return report, nil
 	}

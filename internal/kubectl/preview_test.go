@@ -51,8 +51,16 @@ func TestPreviewChecksWithoutACluster(t *testing.T) {
 		"unknown fields":     {sound + "  shedule: {windows: []}\n", 1},
 		"no selector":        {strings.ReplaceAll(sound, "workloadSelector: {matchLabels: {app: web}}", ""), 1},
 		"a bad cron":         {sound + "  schedule: {windows: [{kind: Allow, cron: \"0 25 * * *\", duration: 1h}]}\n", 1},
-		"many faults": {sound + "  schedule: {windows: [{kind: Allow, cron: \"@daily\", duration: 0s, timeZone: Mars/Base}]}\n" + "---\n" +
+		"many faults": {sound + "  schedule: {windows: [{kind: Allow, cron: \"@nightly\", duration: 0s, timeZone: Mars/Base}]}\n" + "---\n" +
 			strings.ReplaceAll(sound, "dryRun: true", "dryRun: 3"), 1},
+		"an unknown kind":    {sound + "---\n" + strings.ReplaceAll(sound, "KickPolicy", "KickPolicies"), 1},
+		"another group":      {sound + "---\n" + strings.ReplaceAll(sound, "kick.dev", "kick.io"), 1},
+		"a bad notification": {sound + "---\napiVersion: kick.dev/v1alpha1\nkind: KickNotification\nmetadata: {name: chat}\nspec: {event: [Failed]}\n", 1},
+		"fields astray": {strings.NewReplacer("{matchLabels: {app: web}}", "{app.kubernetes.io/name: web}", "namespace", "namspace").Replace(sound) +
+			"  quiet_period: 1m\n  selector: {}\n  gitOps: {colour: red}\n  schedule: {windows: [{schedule: x, timezone: UTC, to: x}]}\n", 1},
+		"wrong types":   {strings.ReplaceAll(sound, "app: web", "kick: true") + "  guard: Off\n  restart: {quietPeriod: 30}\n  schedule: {windows: {kind: Deny}}\n", 1},
+		"half windows":  {sound + "  schedule: {windows: [{kind: Deny}, {kind: Deny, cron: '@daily'}, {kind: Deny, cron: '@daily', duration: 1h, until: 2027-01-04}]}\n", 1},
+		"an old freeze": {sound + "  schedule: {windows: [{kind: Deny, from: 2020-12-20, until: 2021-01-04, timeZone: europe/berlin}]}\n", 0},
 		"a rule broken": {sound + "  restart: {rolloutDeadline: 0s}\n", 1},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -66,10 +66,10 @@ var _ = Describe("The API", func() {
 			Expect(err).To(MatchError(ContainSubstring(path)))
 			Expect(err).NotTo(MatchError(ContainSubstring("admission webhook")))
 		},
-		Entry("a quiet period that overflows", "KickPolicy", "p", restraint("quietPeriod: 9999999999h"), "spec.restart.quietPeriod"),
-		Entry("a maxQuiet that overflows", "KickPolicy", "p", restraint("maxQuiet: 9999999999h"), "spec.restart.maxQuiet"),
-		Entry("an interval that overflows", "KickPolicy", "p", restraint("minInterval: 9999999999h"), "spec.restart.minInterval"),
-		Entry("a deadline that overflows", "KickPolicy", "p", restraint("rolloutDeadline: 9999999999h"), "spec.restart.rolloutDeadline"),
+		Entry("a quiet period in words", "KickPolicy", "p", restraint("quietPeriod: soon"), "spec.restart.quietPeriod"),
+		Entry("a maxQuiet without a unit", "KickPolicy", "p", restraint(`maxQuiet: "90"`), "spec.restart.maxQuiet"),
+		Entry("an interval below zero", "KickPolicy", "p", restraint("minInterval: -1h"), "spec.restart.minInterval"),
+		Entry("a deadline in months", "KickPolicy", "p", restraint("rolloutDeadline: 1M"), "spec.restart.rolloutDeadline"),
 		Entry("a number beyond 32 bits", "KickPolicy", "p", restraint("maxConcurrent: 3000000000"), "spec.restart.maxConcurrent"),
 		Entry("an instant without a fraction", "KickRequest", "deployment-web", manually("2026-08-06T08:20:00Z"),
 			"spec.manual.requestedAt"),
@@ -112,7 +112,7 @@ var _ = Describe("The API", func() {
 	It("accepts edits of an invalid stored policy unless they add a fault", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		policy := everything(namespace)
-		policy.Spec.Schedule = windows(allowing("0 0 * * 7", "1h", ""), allowing("0 2 * * *", "1h", ""))
+		policy.Spec.Schedule = windows(allowing("0 0 * * 8", "1h", ""), allowing("0 2 * * *", "1h", ""))
 		withoutWebhooks(ctx, func() {
 			Eventually(func() error { return k8s.Create(ctx, policy.DeepCopy()) }).WithContext(ctx).Should(Succeed())
 		})

@@ -57,7 +57,7 @@ var _ = Describe("kubectl diff", func() {
 		changed := everything(namespace)
 		changed.Spec.Suspend = true
 		Expect(diff(ctx, changed.DeepCopy())).To(ContainSubstring("+  suspend: true"))
-		changed.Spec.Schedule = windows(allowing("0 0 * * 7", "1h", ""))
+		changed.Spec.Schedule = windows(allowing("0 0 * * 8", "1h", ""))
 		_, err = diff(ctx, changed)
 		Expect(err).To(MatchError(ContainSubstring("spec.schedule.windows[0].cron")))
 		refresh(ctx, policy)

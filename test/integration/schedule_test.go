@@ -126,9 +126,9 @@ var _ = Describe("A schedule", startsFirst, func() {
 			Expect(errors.IsInvalid(err)).To(BeTrue(), "%v", err)
 			Expect(err).To(MatchError(And(ContainSubstring("spec.schedule.windows[1]."+path), ContainSubstring(reason))))
 		},
-		Entry("a range that wraps", allowing("0 0 * * sat-sun", "1h", ""), "cron", "range"),
+		Entry("a range that wraps", allowing("0 22-4 * * *", "1h", ""), "cron", "range"),
 		Entry("no time at all, by the schema", allowing("0 0 * * *", "0s", ""), "duration", "must be positive"),
-		Entry("days, by the schema", allowing("0 0 * * *", "3d", ""), "duration", "should match"),
+		Entry("no unit, by the schema", allowing("0 0 * * *", "3", ""), "duration", "such as 90s"),
 		Entry("an unknown zone", allowing("0 0 * * *", "1h", "Europe/Atlantis"), "timeZone", "IANA"),
 	)
 })

@@ -11,7 +11,7 @@ import (
 )
 
 // Slim is a cache transform that drops the fields no decision reads, which is most of a workload. Of the Pod template it keeps the
-// references to sources, the names of their containers, the stamp and a digest of the whole. Workloads share equal values.
+// references to sources, the names of their containers, the labels, the stamp and a digest of the whole. Workloads share equal values.
 func Slim(object any) (any, error) {
 	cached, ok := object.(client.Object)
 	if !ok {
@@ -28,6 +28,7 @@ func Slim(object any) (any, error) {
 	}
 	template := workload.template()
 	slim := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{ResourceVersion: rollout.Digest(template)}}
+	slim.Labels = intern.Map(template.Labels)
 	if stamp := workload.Stamp(); stamp != "" {
 		slim.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: stamp}
 	}

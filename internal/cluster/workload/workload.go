@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/selection"
 )
 
 // Key names a workload.
@@ -66,6 +67,11 @@ func (w *Workload) Version() string { return w.object.GetResourceVersion() }
 
 // Labels of the workload itself.
 func (w *Workload) Labels() labels.Set { return w.object.GetLabels() }
+
+// Candidate is the workload as a selector sees it.
+func (w *Workload) Candidate() selection.Candidate {
+	return selection.Candidate{Name: string(w.Key.Kind) + " " + w.Key.Name, Labels: w.Labels(), PodLabels: w.template().Labels}
+}
 
 // PodSpec returns the spec of the Pod template.
 func (w *Workload) PodSpec() *corev1.PodSpec { return &w.template().Spec }

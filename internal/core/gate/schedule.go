@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/schedule"
 )
 
@@ -39,6 +40,9 @@ func outsideSchedule(input Input) *Block {
 	case opening.Never:
 		block.Reason = v1alpha1.ReasonNeverOpens
 		block.Message = whyNeverOpen(input) + " within the next 366 days"
+		for _, s := range schedules { // A window with dates may begin or end later than that.
+			block.RecheckAt = instant.Earliest(block.RecheckAt, s.NextDate(input.Now))
+		}
 	case opening.Found:
 		block.OpensAt = opening.At.Format(time.RFC3339)
 		block.RecheckAt = opening.At
@@ -51,7 +55,19 @@ func outsideSchedule(input Input) *Block {
 		block.RecheckAt = opening.At
 		block.Message = fmt.Sprintf("outside the schedule of policy %s: KICK has found no opening yet and keeps searching", names)
 	}
+	block.Message += freezes(input)
 	return block
+}
+
+// freezes names the policies in which a Deny window with dates is active.
+func freezes(input Input) string {
+	var text strings.Builder
+	for _, policy := range input.Scope.Policies {
+		if freeze := policy.Schedule.Freeze(input.Now); freeze != "" {
+			fmt.Fprintf(&text, "; policy %s is %s", policy.Name, freeze)
+		}
+	}
+	return text.String()
 }
 
 // opensBefore reports whether one of the closed schedules opens before all schedules are open together.

@@ -88,7 +88,7 @@ func TestParseNamesTheFieldOfEveryFault(t *testing.T) {
 			policy: policyOf("p", metav1.LabelSelector{}, func(p *v1alpha1.KickPolicy) {
 				p.Spec.Schedule.Windows = []v1alpha1.Window{
 					{Kind: v1alpha1.WindowAllow, Cron: "0 2 * * *", Duration: "1h"},
-					{Kind: v1alpha1.WindowDeny, Cron: "@daily", Duration: "1h"},
+					{Kind: v1alpha1.WindowDeny, Cron: "@nightly", Duration: "1h"},
 				}
 			}),
 			paths:    []string{"spec.schedule.windows[1].cron"},

@@ -105,8 +105,23 @@ func (s Schedule) Openings(from, to time.Time) (spans []Span, all bool) {
 	return spans, false
 }
 
+// Denied returns a schedule that is open exactly while a Deny window of this one is active.
+func (s Schedule) Denied() Schedule {
+	denied := Schedule{allowing: true}
+	for _, w := range s.windows {
+		if w.kind == v1alpha1.WindowDeny {
+			w.kind = v1alpha1.WindowAllow
+			denied.windows = append(denied.windows, w)
+		}
+	}
+	return denied
+}
+
 // Windows of the schedule that parsed.
 func (s Schedule) Windows() []Window { return s.windows }
+
+// Kind says whether the window permits or forbids restarts.
+func (w Window) Kind() v1alpha1.WindowKind { return w.kind }
 
 // Zone is the time zone of the window.
 func (w Window) Zone() *time.Location { return w.zone }

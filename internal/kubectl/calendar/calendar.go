@@ -4,16 +4,14 @@ package calendar
 import (
 	"cmp"
 	"fmt"
-	"io"
-	"strings"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/schedule"
-	"github.com/kick-dev/kick/internal/kubectl/picture"
-	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // Calendar of one policy, over some days.
@@ -31,6 +29,8 @@ type Calendar struct {
 	Windows []string
 	// Notes mention special cases, such as a suspended policy or an invalid schedule.
 	Notes []string
+	// Outlook says in words when the policy opens next.
+	Outlook string
 }
 
 // Day is a day of the calendar, whatever its length.
@@ -40,6 +40,8 @@ type Day struct {
 	Turns bool
 	// Open holds the openings of the day, in wall-clock minutes since midnight.
 	Open []Bar
+	// Frozen holds the times at which a Deny window is active.
+	Frozen []Bar
 }
 
 // Bar is a part of a day.
@@ -64,23 +66,52 @@ func Of(of *v1alpha1.KickPolicy, now time.Time, days int, zone *time.Location) C
 		})
 	}
 	c.Openings, c.All = parsed.Schedule.Openings(c.Days[0].From, c.Days[days-1].To)
+	freezes, all := parsed.Schedule.Denied().Openings(c.Days[0].From, c.Days[days-1].To)
+	c.All = c.All && all
 	for i := range c.Days {
-		c.Days[i].fill(c.Openings, zone)
+		d := &c.Days[i]
+		d.Turns, d.Open, d.Frozen = d.turns(), d.bars(c.Openings, zone), d.bars(freezes, zone)
 	}
 	for _, w := range of.Spec.Schedule.Windows {
 		c.Windows = append(c.Windows, windowText(w))
 	}
-	c.Notes = notes(of, parsed, c)
+	c.Notes, c.Outlook = notes(of, parsed, c), outlook(parsed.Schedule, c.Now)
 	return c
 }
 
-// startOfDay is the first instant of a day. Where the clocks go forward at midnight, time.Date may return an instant of the previous day.
+// startOfDay is the first instant of a day, also where the clocks skip midnight.
 func startOfDay(year int, month time.Month, day int, zone *time.Location) time.Time {
-	at := time.Date(year, month, day, 0, 0, 0, 0, zone)
-	if _, turn := at.ZoneBounds(); at.Hour() > 12 {
-		return turn
+	return schedule.Reached(time.Date(year, month, day, 0, 0, 0, 0, time.UTC), zone)
+}
+
+// outlook says in words whether the schedule is open, and when that changes. It looks beyond the days of the calendar.
+func outlook(s schedule.Schedule, now time.Time) string {
+	when := func(at time.Time) string {
+		return fmt.Sprintf("on %s, in %s", at.In(now.Location()).Format("Monday, 2006-01-02 at 15:04"), duration.HumanDuration(at.Sub(now)))
 	}
-	return at
+	state, from := "It is closed now.", now
+	switch freeze := s.Freeze(now); {
+	case s.Invalid() || len(s.Windows()) == 0:
+		return "" // A note says why.
+	case s.Open(now):
+		closing, closes := s.NextClosing(now, now.Add(schedule.Horizon))
+		if !closes {
+			return "It is open now, and does not close within 366 days."
+		}
+		state, from = "It is open now, and closes "+when(closing)+".", closing
+	case freeze != "":
+		state = "It is " + freeze + "."
+	case s.Denied().Open(now):
+		state = "It is frozen now."
+	}
+	switch opening := s.NextOpening(from); {
+	case opening.Found:
+		return state + " It opens next " + when(opening.At) + "."
+	case opening.Never:
+		return state + " No opening follows within 366 days."
+	default: // The search ran out of effort.
+		return state
+	}
 }
 
 func zoneOf(s schedule.Schedule) *time.Location {
@@ -95,7 +126,14 @@ func zoneOf(s schedule.Schedule) *time.Location {
 }
 
 func windowText(w v1alpha1.Window) string {
-	return fmt.Sprintf("%s from %q for %s (%s)", w.Kind, w.Cron, w.Duration, cmp.Or(w.TimeZone, "UTC"))
+	if w.Cron != "" {
+		return fmt.Sprintf("%s from %q for %s (%s)", w.Kind, w.Cron, w.Duration, cmp.Or(w.TimeZone, "UTC"))
+	}
+	alone, faults := schedule.Parse([]v1alpha1.Window{w}, nil)
+	if len(faults) > 0 {
+		return fmt.Sprintf("%s from %q until %q (%s)", w.Kind, w.From, w.Until, cmp.Or(w.TimeZone, "UTC"))
+	}
+	return fmt.Sprintf("%s %s", w.Kind, alone.Windows()[0].Dates())
 }
 
 func notes(of *v1alpha1.KickPolicy, parsed policy.Policy, c Calendar) []string {
@@ -117,15 +155,20 @@ func notes(of *v1alpha1.KickPolicy, parsed policy.Policy, c Calendar) []string {
 	if !c.All {
 		notes = append(notes, "it opens and closes too often to show all of it")
 	}
-	return notes
+	return append(notes, parsed.Schedule.Over(c.Now)...)
 }
 
-// fill clips the openings to the day and converts them to wall-clock minutes.
-func (d *Day) fill(openings []schedule.Span, zone *time.Location) {
+// turns reports whether the clocks change on the day.
+func (d Day) turns() bool {
 	_, before := d.From.Zone()
 	_, after := d.To.Add(-time.Nanosecond).Zone()
-	d.Turns = before != after
-	for _, span := range openings {
+	return before != after
+}
+
+// bars clips spans to the day and converts them to wall-clock minutes.
+func (d Day) bars(spans []schedule.Span, zone *time.Location) []Bar {
+	var bars []Bar
+	for _, span := range spans {
 		from, to := instant.Latest(span.From, d.From), instant.Earliest(span.To, d.To)
 		if !from.Before(to) {
 			continue
@@ -135,9 +178,10 @@ func (d *Day) fill(openings []schedule.Span, zone *time.Location) {
 			if bar.To <= bar.From {
 				bar.To = minutesPerDay // It ends at midnight.
 			}
-			d.Open = append(d.Open, bar)
+			bars = append(bars, bar)
 		}
 	}
+	return bars
 }
 
 // splitAtClockChanges splits an interval where the clocks change, to the minute.
@@ -161,137 +205,3 @@ func splitAtClockChanges(from, to time.Time) []schedule.Span {
 }
 
 func minuteOf(at time.Time) int { return at.Hour()*60 + at.Minute() }
-
-const (
-	dayFormat  = "Mon 2006-01-02"
-	spanFormat = "Mon 2006-01-02 15:04"
-	cell       = 30 // minutes
-)
-
-func (c Calendar) title() string {
-	return fmt.Sprintf("KickPolicy %s of namespace %s", c.Policy, c.Namespace)
-}
-
-func (c Calendar) intro() string {
-	var intro strings.Builder
-	fmt.Fprintf(&intro, "When restarts may run, in the time of %s.", c.Zone)
-	for _, note := range c.Notes {
-		intro.WriteString(" Note: " + note + ".")
-	}
-	for _, window := range c.Windows {
-		intro.WriteString(" Window: " + window + ".")
-	}
-	return intro.String()
-}
-
-// WriteText writes the calendar for a terminal: a line for each day, a cell for each half hour.
-func (c Calendar) WriteText(out io.Writer) error {
-	w := text.NewWriter(out)
-	w.Line("%s, in the time of %s", c.title(), c.Zone)
-	for _, window := range c.Windows {
-		w.Line("  %s", window)
-	}
-	for _, note := range c.Notes {
-		w.Line("Note: %s", note)
-	}
-	w.Line("\n%-14s  %s", "", "0     3     6     9     12    15    18    21")
-	for _, day := range c.Days {
-		line := fmt.Sprintf("%-14s  %s", day.From.Format(dayFormat), day.cells())
-		if day.Turns {
-			line += "  the clocks change"
-		}
-		w.Line("%s", line)
-	}
-	w.Line("\n█ open, ▒ open in part, · closed; a cell is half an hour. Now it is %s.", c.Now.Format(time.RFC3339))
-	if len(c.Openings) > 0 && len(c.Windows) > 0 {
-		w.Line("\nOpenings")
-		w.Table(func(row func(cells ...string)) {
-			for _, span := range c.Openings {
-				from, to := span.From.In(c.Zone), span.To.In(c.Zone)
-				row("  "+from.Format(spanFormat), "to "+to.Format(spanFormat), text.Duration(to.Sub(from)))
-			}
-		})
-	}
-	return w.Err()
-}
-
-func (d Day) cells() string {
-	var line strings.Builder
-	for start := 0; start < minutesPerDay; start += cell {
-		open := 0
-		for _, bar := range d.Open {
-			open += max(0, min(bar.To, start+cell)-max(bar.From, start))
-		}
-		switch {
-		case open >= cell:
-			line.WriteRune('█')
-		case open > 0:
-			line.WriteRune('▒')
-		default:
-			line.WriteRune('·')
-		}
-	}
-	return line.String()
-}
-
-// Measures of the drawing.
-const (
-	left, top, right = 120.0, 64.0, 20.0
-	hour, row        = 32.0, 24.0
-	legend           = 44.0
-)
-
-func (c Calendar) drawing() *picture.Drawing {
-	width, below := left+24*hour+right, top+float64(len(c.Days))*row
-	d := picture.New(int(width), int(below+legend), c.title())
-	for h := 0; h <= 24; h += 3 {
-		x := left + float64(h)*hour
-		d.Line(x, top-6, x, below, "")
-		d.Text(x, top-10, "muted mid", fmt.Sprintf("%02d:00", h))
-	}
-	for i, day := range c.Days {
-		y := top + float64(i)*row
-		d.Text(left-12, y+16, "end", day.From.Format(dayFormat))
-		d.Bar(picture.Box{X: left, Y: y + 3, Width: 24 * hour, Height: row - 6}, "plain", "")
-		for _, bar := range day.Open {
-			from, to := minute(bar.From), minute(bar.To)
-			d.Bar(picture.Box{X: from, Y: y + 3, Width: to - from, Height: row - 6}, "open", c.spanText(bar.Span))
-		}
-		if day.Turns {
-			d.Text(left+24*hour-6, y+16, "muted end", "the clocks change")
-		}
-		if !c.Now.Before(day.From) && c.Now.Before(day.To) {
-			x := minute(minuteOf(c.Now))
-			d.Line(x, y, x, y+row, "now")
-		}
-	}
-	y := below + 26
-	d.Bar(picture.Box{X: left, Y: y - 11, Width: 24, Height: 14}, "open", "")
-	d.Text(left+32, y, "muted", "open")
-	d.Bar(picture.Box{X: left + 84, Y: y - 11, Width: 24, Height: 14}, "plain", "")
-	d.Text(left+116, y, "muted", "closed")
-	d.Line(left+180, y-12, left+180, y+4, "now")
-	d.Text(left+190, y, "muted", "now")
-	d.Text(left+24*hour, y, "muted end", "times of "+c.Zone.String())
-	return d
-}
-
-func minute(m int) float64 { return left + float64(m)/60*hour }
-
-func (c Calendar) spanText(span schedule.Span) string {
-	return fmt.Sprintf("open %s to %s", span.From.In(c.Zone).Format(spanFormat), span.To.In(c.Zone).Format(spanFormat))
-}
-
-// WriteSVG writes the calendar as a drawing.
-func (c Calendar) WriteSVG(out io.Writer) error { return c.drawing().WriteSVG(out) }
-
-// WriteHTML writes the calendar as a page.
-func (c Calendar) WriteHTML(out io.Writer) error {
-	page := picture.Page{Title: c.title(), Intro: c.intro(), Drawing: c.drawing(), Head: []string{"Opens", "Closes", "For"}}
-	for _, span := range c.Openings {
-		page.Rows = append(page.Rows, []string{
-			span.From.In(c.Zone).Format(spanFormat), span.To.In(c.Zone).Format(spanFormat), text.Duration(span.To.Sub(span.From)),
-		})
-	}
-	return page.WriteHTML(out)
-}

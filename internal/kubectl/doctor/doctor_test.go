@@ -307,6 +307,13 @@ var cases = map[string]struct {
 		get[*v1alpha1.KickPolicy](h).Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled,
 			Status: metav1.ConditionTrue, Reason: "ScheduleInvalid", Message: "bad cron"}}
 	}, true, []string{"shop/web, ScheduleInvalid: bad cron", "kubectl kick preview"}},
+	"a policy with oversights": {func(_ *testing.T, h *hospital) {
+		get[*v1alpha1.KickPolicy](h).Status.Conditions = []metav1.Condition{
+			{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonNothingSelected, Message: "a typo"},
+			{Type: v1alpha1.ConditionSelectorsMatch, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonNothingSelected, Message: "a typo"},
+			{Type: v1alpha1.ConditionScheduleCurrent, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonWindowOver, Message: "an old freeze"},
+		}
+	}, false, []string{"shop/web, NothingSelected: a typo", "shop/web, WindowOver: an old freeze"}},
 	"a policy elsewhere": {func(_ *testing.T, h *hospital) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=bank"}
 	}, false, []string{"this KICK does not work in: 1, the first is shop/web", "watchNamespaces"}},

@@ -37,7 +37,9 @@ func (p *Patient) policies(ctx context.Context) {
 			bad++
 			p.found(Problem, "mend the policy; kubectl kick preview -f checks it before",
 				"%s/%s, %s: %s", of.Namespace, of.Name, stalled.Reason, stalled.Message)
+			continue
 		}
+		p.oversights(of.Namespace+"/"+of.Name, of.Status.Conditions)
 	}
 	if len(outside) > 0 {
 		p.found(Warning, "add the namespace to the value watchNamespaces of the chart, unless another release works there",
@@ -48,6 +50,23 @@ func (p *Patient) policies(ctx context.Context) {
 		p.found(Warning, "make a KickPolicy: kubectl kick preview -f shows what it would do", "there are none, so KICK does nothing")
 	case bad == 0 && len(list.Items) > len(outside):
 		p.ok("in force: all of %d", len(list.Items)-len(outside))
+	}
+}
+
+// oversightRemedies has a remedy for each reason that marks a valid policy as probably not meant that way.
+var oversightRemedies = map[string]string{
+	v1alpha1.ReasonNoWorkloads:     "deploy the workloads, or check the namespace of the policy",
+	v1alpha1.ReasonNothingSelected: "mend the selector or add the labels; kubectl kick preview -f shows what a policy selects",
+	v1alpha1.ReasonPodLabelsOnly:   "add the labels to the workloads themselves, if KICK should manage them",
+	v1alpha1.ReasonWindowOver:      "edit spec.schedule.windows; kubectl kick calendar -f shows the result",
+}
+
+// oversights warns of selectors that miss and of windows that are over.
+func (p *Patient) oversights(name string, conditions []metav1.Condition) {
+	for _, condition := range conditions {
+		if remedy := oversightRemedies[condition.Reason]; remedy != "" && condition.Type != v1alpha1.ConditionReady {
+			p.found(Warning, remedy, "%s, %s: %s", name, condition.Reason, condition.Message)
+		}
 	}
 }
 

@@ -42,6 +42,8 @@ type Schedule struct {
 	Open    bool `json:"open"`
 	// Until is when it closes, or opens; nil if not within 366 days.
 	Until *time.Time `json:"until,omitempty"`
+	// Dates describes each window with dates.
+	Dates []string `json:"dates,omitempty"`
 }
 
 // Workload that a policy would manage.
@@ -60,6 +62,11 @@ type Workload struct {
 // ScheduleOf says when a schedule is open.
 func ScheduleOf(s schedule.Schedule, now time.Time) Schedule {
 	shown := Schedule{Windows: len(s.Windows()), Open: s.Open(now)}
+	for _, w := range s.Windows() {
+		if dates := w.Dates(); dates != "" {
+			shown.Dates = append(shown.Dates, string(w.Kind())+" "+dates)
+		}
+	}
 	if shown.Open {
 		if at, closes := s.NextClosing(now, now.Add(schedule.Horizon)); closes {
 			shown.Until = &at
@@ -88,6 +95,9 @@ func (r Report) WriteText(out io.Writer, now time.Time) error {
 		w.Line("It is a dry run: it says what it would restart, and restarts nothing.")
 	}
 	w.Line("Schedule: %s", r.Schedule.text(now))
+	for _, dates := range r.Schedule.Dates {
+		w.Line("  %s", dates)
+	}
 	for _, warning := range r.Warnings {
 		w.Line("Warning: %s", warning)
 	}

@@ -6,13 +6,17 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"maps"
+	"slices"
 	"strings"
+	"sync"
 
 	"k8s.io/apiextensions-apiserver/pkg/apis/apiextensions"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	structuralschema "k8s.io/apiextensions-apiserver/pkg/apiserver/schema"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/defaulting"
+	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/objectmeta"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/pruning"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/validation"
 	apivalidation "k8s.io/apimachinery/pkg/api/validation"
@@ -53,18 +57,29 @@ func CRDs() ([]apiextensionsv1.CustomResourceDefinition, error) {
 	return crds, nil
 }
 
-// Of returns the schema of a kind of KICK's.
-func Of(kind string) (*Schema, error) {
+// schemas parses the schemas once, by kind. A folder may hold thousands of objects.
+var schemas = sync.OnceValues(func() (map[string]*Schema, error) {
 	crds, err := CRDs()
 	if err != nil {
 		return nil, err
 	}
+	byKind := map[string]*Schema{}
 	for i := range crds {
-		if strings.EqualFold(crds[i].Spec.Names.Kind, kind) {
-			return parse(&crds[i])
+		if byKind[crds[i].Spec.Names.Kind], err = parse(&crds[i]); err != nil {
+			return nil, err
 		}
 	}
-	return nil, fmt.Errorf("%s is not a kind of KICK", kind)
+	return byKind, nil
+})
+
+// Of returns the schema of a kind of KICK's.
+func Of(kind string) (*Schema, error) {
+	byKind, err := schemas()
+	if err != nil || byKind[kind] != nil {
+		return byKind[kind], err
+	}
+	kinds := slices.Sorted(maps.Keys(byKind))
+	return nil, fmt.Errorf("KICK has no kind %q: write %s", kind, cmp.Or(Meant(kind, kinds), "one of "+strings.Join(kinds, ", ")))
 }
 
 func parse(crd *apiextensionsv1.CustomResourceDefinition) (*Schema, error) {
@@ -89,12 +104,12 @@ func parse(crd *apiextensionsv1.CustomResourceDefinition) (*Schema, error) {
 func (s *Schema) Check(ctx context.Context, object map[string]any) field.ErrorList {
 	defaulting.PruneNonNullableNullsWithoutDefaults(object, s.structural)
 	defaulting.Default(object, s.structural)
-	faults := append(metadata(object), validation.ValidateCustomResource(nil, object, s.validator)...)
+	faults := append(metadata(object), s.explained(validation.ValidateCustomResource(nil, object, s.validator))...)
 	if len(faults) > 0 || s.rules == nil {
 		return faults // CEL rules run only on objects that match the schema.
 	}
 	broken, _ := s.rules.Validate(ctx, nil, s.structural, object, nil, celconfig.RuntimeCELCostBudget)
-	return broken
+	return s.explained(broken)
 }
 
 // metadata validates the metadata of an object. It allows for a namespace and a generated name that are filled in later.
@@ -112,5 +127,9 @@ func metadata(object map[string]any) field.ErrorList {
 
 // Prune drops the fields that the schema does not know, as the API server does, and returns their paths, sorted.
 func (s *Schema) Prune(object map[string]any) []string {
-	return pruning.PruneWithOptions(object, s.structural, true, structuralschema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true})
+	// Malformed metadata is skipped here, and reported when the object is decoded.
+	_, _, inMetadata, _ := objectmeta.GetObjectMetaWithOptions(object,
+		objectmeta.ObjectMetaOptions{DropMalformedFields: true, ReturnUnknownFieldPaths: true})
+	tracked := structuralschema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true}
+	return slices.Sorted(slices.Values(append(inMetadata, pruning.PruneWithOptions(object, s.structural, true, tracked)...)))
 }

@@ -1,0 +1,138 @@
+// Package selection explains why a selector misses. A selector with a typo is valid, so only the labels around it reveal the mistake.
+package selection
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// Candidate is a workload that a policy could select.
+type Candidate struct {
+	// Name is the kind and the name.
+	Name              string
+	Labels, PodLabels labels.Set
+}
+
+// Finding is the reason and the message of the condition SelectorsMatch. The message starts with the path of the selector.
+type Finding struct {
+	Reason, Message string
+}
+
+// Matches reports whether the selector matches anything.
+func (f Finding) Matches() bool {
+	return f.Reason == v1alpha1.ReasonMatched || f.Reason == v1alpha1.ReasonPodLabelsOnly
+}
+
+// OfWorkloads judges a workload selector by the workloads that it could select.
+func OfWorkloads(written *metav1.LabelSelector, candidates []Candidate) Finding {
+	const path = "spec.discovery.workloadSelector: "
+	selector, err := metav1.LabelSelectorAsSelector(written)
+	if err != nil {
+		return Finding{v1alpha1.ReasonSelectorInvalid, path + err.Error()}
+	}
+	var missed, byPods []Candidate
+	for _, candidate := range candidates {
+		if selector.Matches(candidate.Labels) {
+			continue
+		}
+		missed = append(missed, candidate)
+		// The workload's own labels stay in, because one of them may exclude it on purpose.
+		if selector.Matches(labels.Merge(candidate.Labels, candidate.PodLabels)) {
+			byPods = append(byPods, candidate)
+		}
+	}
+	switch {
+	case len(candidates) == 0:
+		return Finding{v1alpha1.ReasonNoWorkloads, path + "selects nothing, because there is no Deployment, StatefulSet or DaemonSet yet"}
+	case len(byPods) > 0:
+		reason, result := v1alpha1.ReasonPodLabelsOnly, "misses workloads"
+		if len(missed) == len(candidates) {
+			reason, result = v1alpha1.ReasonNothingSelected, "selects no workload"
+		}
+		return Finding{reason, fmt.Sprintf("%s%s %s: it matches the Pods of %s, but only a workload's own metadata.labels count; %s",
+			path, shown(selector), result, Few(names(byPods)), existing(selector, byPods))}
+	case len(missed) == len(candidates):
+		return Finding{v1alpha1.ReasonNothingSelected, path + shown(selector) + " selects no workload; " + existing(selector, missed)}
+	default:
+		return Finding{v1alpha1.ReasonMatched, path + "selects workloads"}
+	}
+}
+
+// OfSources reports whether a dependency selector misses all sources that the selected workloads consume. The finding names only the
+// keys of their labels: a value may be a checksum, and readers of a policy may have no right to Secrets.
+func OfSources(written *metav1.LabelSelector, sources []labels.Set) (Finding, bool) {
+	selector, err := metav1.LabelSelectorAsSelector(written)
+	if written == nil || err != nil || len(sources) == 0 {
+		return Finding{}, false
+	}
+	var keys []string
+	for _, source := range sources {
+		if selector.Matches(source) {
+			return Finding{}, false
+		}
+		keys = slices.AppendSeq(keys, maps.Keys(source))
+	}
+	return Finding{v1alpha1.ReasonNothingSelected, fmt.Sprintf(
+		"spec.discovery.dependencySelector: %s selects none of the Secrets and ConfigMaps that the workloads consume; their label keys: %s",
+		shown(selector), closest(selector, keys))}, true
+}
+
+// shown bounds the text of a selector, which may be longer than a condition's message can be.
+func shown(selector labels.Selector) string { return fmt.Sprintf("%.200s", selector) }
+
+func existing(selector labels.Selector, candidates []Candidate) string {
+	var pairs []string
+	for _, candidate := range candidates {
+		for key, value := range candidate.Labels {
+			pairs = append(pairs, key+"="+value)
+		}
+	}
+	return "labels that exist there: " + closest(selector, pairs)
+}
+
+// mostLabels is how many labels a message lists.
+const mostLabels = 5
+
+// closest lists the texts that are most like a term of the selector.
+func closest(selector labels.Selector, texts []string) string {
+	terms := strings.Split(shown(selector), ",")
+	texts = slices.Compact(slices.Sorted(slices.Values(texts)))
+	distance := map[string]float64{}
+	for _, text := range texts {
+		distance[text] = math.Inf(1)
+		for _, term := range terms { // The distance is relative, so that app.kubernetes.io/name=web counts as close to app=web.
+			distance[text] = min(distance[text], float64(levenshtein.ComputeDistance(term, text))/float64(max(len(term), len(text))))
+		}
+	}
+	slices.SortStableFunc(texts, func(a, b string) int { return cmp.Compare(distance[a], distance[b]) })
+	if len(texts) > mostLabels {
+		return strings.Join(texts[:mostLabels], ", ") + " and others"
+	}
+	return cmp.Or(strings.Join(texts, ", "), "none")
+}
+
+func names(candidates []Candidate) []string {
+	names := make([]string, len(candidates))
+	for i, candidate := range candidates {
+		names[i] = candidate.Name
+	}
+	return names
+}
+
+// Few gives the first of some names in alphabetical order, and counts the others.
+func Few(names []string) string {
+	if len(names) == 1 {
+		return names[0]
+	}
+	return fmt.Sprintf("%s (and %d more)", slices.Min(names), len(names)-1)
+}

@@ -1,0 +1,192 @@
+package kubectl
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
+	"sigs.k8s.io/yaml"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/shape"
+	"github.com/kick-dev/kick/webhooks"
+)
+
+// policyFiles are the files and folders that -f names.
+type policyFiles struct {
+	names     []string
+	recursive bool
+}
+
+func (f *policyFiles) addFlags(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVarP(&f.names, "filename", "f", nil, "File or folder with policies, or - for standard input; may be repeated")
+	cmd.Flags().BoolVarP(&f.recursive, "recursive", "R", false, "Read the folders within a folder too")
+}
+
+// read reads and checks every policy of the files. All faults of all of them are reported together.
+func (f *policyFiles) read(ctx context.Context, in io.Reader) ([]*v1alpha1.KickPolicy, error) {
+	files, err := f.list()
+	if err != nil {
+		return nil, err
+	}
+	var policies []*v1alpha1.KickPolicy
+	var faults []error
+	for _, file := range files {
+		objects, err := readObjects(in, file)
+		if err != nil {
+			faults = append(faults, fmt.Errorf("%s: %w", file, err))
+		}
+		for _, object := range objects {
+			switch parsed, err := parsePolicy(ctx, object); {
+			case err != nil:
+				faults = append(faults, fmt.Errorf("%s: %w", file, err))
+			case parsed != nil:
+				policies = append(policies, parsed)
+			}
+		}
+	}
+	if len(policies) > 0 || len(faults) > 0 {
+		return policies, errors.Join(faults...)
+	}
+	remedy := ""
+	if !f.recursive && !slices.Equal(files, f.names) {
+		remedy = "; -R reads the folders within too"
+	}
+	return nil, fmt.Errorf("no KickPolicy in %s%s", strings.Join(f.names, ", "), remedy)
+}
+
+// list replaces each folder by its YAML and JSON files.
+func (f *policyFiles) list() ([]string, error) {
+	var files []string
+	for _, name := range f.names {
+		if info, err := os.Stat(name); name == "-" || err != nil || !info.IsDir() {
+			files = append(files, name) // Opening it reports the error.
+			continue
+		}
+		err := fs.WalkDir(os.DirFS(name), ".", func(path string, entry fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case entry.IsDir() && path != "." && !f.recursive:
+				return fs.SkipDir
+			case !entry.IsDir() && slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(path)):
+				files = append(files, filepath.Join(name, path))
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, fmt.Errorf("read the folder %s: %w", name, err)
+		}
+	}
+	return files, nil
+}
+
+// readObjects reads the objects of a file, also those in a list as kubectl get writes it. Like kubectl, it reads UTF-16 too.
+func readObjects(in io.Reader, file string) ([]*unstructured.Unstructured, error) {
+	if file != "-" {
+		opened, err := os.Open(file) //nolint:gosec // the user names it
+		if err != nil {
+			return nil, errors.Unwrap(err) // The caller names the file.
+		}
+		defer opened.Close() //nolint:errcheck // read only
+		in = opened
+	}
+	reader := utilyaml.NewYAMLReader(bufio.NewReader(transform.NewReader(in, unicode.BOMOverride(unicode.UTF8.NewDecoder()))))
+	var objects []*unstructured.Unstructured
+	for number := 1; ; number++ {
+		document, err := reader.Read()
+		if errors.Is(err, io.EOF) {
+			return objects, nil
+		}
+		if err != nil {
+			return objects, err
+		}
+		var content any
+		if err := yaml.UnmarshalStrict(document, &content); err != nil {
+			return objects, fmt.Errorf("document %d is not valid YAML: %w", number, err)
+		}
+		objects = append(objects, objectsOf(content)...)
+	}
+}
+
+func objectsOf(content any) []*unstructured.Unstructured {
+	object, _ := content.(map[string]any)
+	items, isList := object["items"].([]any)
+	if !isList {
+		return []*unstructured.Unstructured{{Object: object}}
+	}
+	var objects []*unstructured.Unstructured
+	for _, item := range items {
+		objects = append(objects, objectsOf(item)...)
+	}
+	return objects
+}
+
+// parsePolicy checks an object of KICK's group as the API server and the webhook would. It returns nil for an object that is no policy.
+func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (*v1alpha1.KickPolicy, error) {
+	kind, version := object.GetKind(), object.GetAPIVersion()
+	checker, err := shape.Of(kind)
+	switch group, _, _ := strings.Cut(version, "/"); {
+	case err != nil && !strings.EqualFold(group, v1alpha1.GroupVersion.Group):
+		return nil, nil //nolint:nilnil // documented: no policy, no error
+	case err != nil:
+		return nil, err
+	case version != v1alpha1.GroupVersion.String():
+		return nil, fmt.Errorf("no matches for kind %q in version %q: write apiVersion: %s", kind, version, v1alpha1.GroupVersion)
+	}
+	unknown := checker.Prune(object.Object)
+	faults := checker.Check(ctx, object.Object)
+	// Inside a value of the wrong type, such as a list without its dashes, every field looks unknown.
+	mistyped := slices.ContainsFunc(faults, func(fault *field.Error) bool { return fault.Type == field.ErrorTypeTypeInvalid })
+	if len(unknown) > 0 && !mistyped {
+		for i, path := range unknown {
+			unknown[i] = "\n  " + path + ": " + checker.Instead(path)
+		}
+		return nil, fmt.Errorf("%s %q has unknown fields:%s", kind, object.GetName(), strings.Join(unknown, ""))
+	}
+	if kind != "KickPolicy" {
+		return nil, invalidObject(object, faults)
+	}
+	return decodePolicy(object, faults)
+}
+
+// decodePolicy adds the faults that the webhook finds to those of the shape. A field that both refuse is named once.
+func decodePolicy(object *unstructured.Unstructured, ofShape field.ErrorList) (*v1alpha1.KickPolicy, error) {
+	parsed := &v1alpha1.KickPolicy{}
+	encoded, err := json.Marshal(object.Object)
+	if err == nil {
+		err = json.Unmarshal(encoded, parsed) // Unlike the unstructured converter, it names the field in its errors.
+	}
+	switch {
+	case err != nil && len(ofShape) > 0:
+		return nil, invalidObject(object, ofShape)
+	case err != nil:
+		return nil, fmt.Errorf("%s %q: %w", object.GetKind(), object.GetName(), err)
+	}
+	more := slices.DeleteFunc(webhooks.ValidateKickPolicy(parsed), func(fault *field.Error) bool {
+		return slices.ContainsFunc(ofShape, func(known *field.Error) bool { return strings.HasPrefix(fault.Field, known.Field) })
+	})
+	return parsed, errors.Join(invalidObject(object, ofShape), invalidObject(object, more))
+}
+
+func invalidObject(object *unstructured.Unstructured, faults field.ErrorList) error {
+	if len(faults) == 0 {
+		return nil
+	}
+	return apierrors.NewInvalid(object.GroupVersionKind().GroupKind(), object.GetName(), faults)
+}

@@ -1,0 +1,98 @@
+//go:build cluster
+
+package integration
+
+import (
+	"fmt"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// policySays waits for a condition of the policy's present generation.
+func policySays(ctx SpecContext, p *v1alpha1.KickPolicy, condition, reason, message string) {
+	GinkgoHelper()
+	Eventually(func(g Gomega) {
+		refresh(ctx, p)
+		g.Expect(p.Status.Conditions).To(ContainElement(And(HaveField("Type", condition), HaveField("Reason", reason),
+			HaveField("Message", ContainSubstring(message)), HaveField("ObservedGeneration", p.Generation))))
+	}).WithContext(ctx).Should(Succeed())
+}
+
+var _ = Describe("The first policy", func() {
+	It("is told that its selectors miss, when it is applied, in its status and by the doctor", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		w, p := deployment(namespace, "web", envFromSecret("db")), labelled(namespace, "web")
+		w.Labels = map[string]string{"team": "shop"}
+		create(ctx, secret(namespace, "db", "1"), w)
+		const hint = "it matches the Pods of Deployment web, but only a workload's own metadata.labels count; labels that exist there: team=shop"
+		warned, config := &warnings{}, bed.RESTConfig()
+		config.WarningHandler = warned
+		Eventually(func(g Gomega) {
+			g.Expect(clientOf(config).Create(ctx, p.DeepCopy(), client.DryRunAll)).To(Succeed())
+			g.Expect(warned.texts).To(ContainElement(HaveSuffix(hint)))
+		}).WithContext(ctx).Should(Succeed())
+		create(ctx, p)
+		policySays(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonNothingSelected, hint)
+		out, _, _ := kick(ctx, "doctor")
+		Expect(out).To(MatchRegexp(`WARNING +Policies +%s/web, NothingSelected: .*team=shop`, namespace))
+
+		change(ctx, w, func(w *appsv1.Deployment) { w.Labels["app"] = "web" })
+		policySays(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, "in force")
+		change(ctx, p, func(p *v1alpha1.KickPolicy) {
+			p.Spec.Discovery.DependencySelector = &metav1.LabelSelector{MatchLabels: map[string]string{"teir": "db"}}
+		})
+		policySays(ctx, p, v1alpha1.ConditionSelectorsMatch, v1alpha1.ReasonNothingSelected, "dependencySelector: teir=db selects none")
+	}, NodeTimeout(patience*2))
+
+	It("is taken as people type it, with and without the webhook", onEveryVersion, func(ctx SpecContext) {
+		p := everything(newNamespace(ctx))
+		file := rawManifest(fmt.Sprintf(`apiVersion: kick.dev/v1alpha1
+kind: KickPolicy
+metadata: {name: %s, namespace: %s}
+spec:
+  discovery: {workloadSelector: {}}
+  restart: {quietPeriod: 2h 30m, maxQuiet: 1d, minInterval: 5 minutes, rolloutDeadline: 9999999999999999999999w}
+  schedule:
+    windows:
+    - {kind: Allow, cron: 0 2 * * 7, duration: 1d, timeZone: asia/tokyo}
+    - {kind: Allow, cron: "@daily", duration: 2h 30m, timeZone: ASIA/TOKYO}
+    - {kind: Deny, from: 2020-12-20, until: 2021-01-04}
+`, p.Name, p.Namespace))
+		kubectl(ctx, "apply", "--dry-run=server", "-f", file)
+		unguarded(ctx, p.Namespace)
+		kubectl(ctx, "apply", "-f", file)
+		policySays(ctx, p, v1alpha1.ConditionScheduleCurrent, v1alpha1.ReasonWindowOver, "from 2020-12-20 until the end of 2021-01-04")
+		Expect(p.Status.NextOpenings).To(HaveEach(HaveField("From", HaveSuffix("T00:00:00+09:00"))))
+		Expect(p.Spec.Restart.MaxQuiet).To(Equal(lasts(24 * time.Hour)))
+		Expect(kubectl(ctx, "apply", "-f", file)).To(ContainSubstring("unchanged"))
+	}, NodeTimeout(patience*2))
+
+	It("holds a restart during a freeze with dates, and points the freeze out once it is over", func(ctx SpecContext) {
+		namespace, source, w := adoptedWeb(ctx)
+		p := everything(namespace)
+		freezeUntil := func(until string) {
+			change(ctx, p, func(p *v1alpha1.KickPolicy) {
+				p.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, From: "2020-12-20", Until: until})
+			})
+		}
+		last := time.Now().UTC().AddDate(0, 0, 2)
+		frozen := "frozen until the end of " + last.Format(time.DateOnly)
+		freezeUntil(last.Format(time.DateOnly))
+		policySays(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, frozen)
+		rewrite(ctx, source, "2")
+		Expect(blocked(ctx, v1alpha1.ReasonOutsideSchedule, w).Status.Gate).To(And(HaveField("Message", ContainSubstring(frozen)),
+			HaveField("RequeueAt", last.AddDate(0, 0, 1).Format(time.DateOnly)+"T00:00:00Z")))
+
+		freezeUntil(time.Now().UTC().Add(3 * time.Second).Format(time.DateTime))
+		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		restarted(ctx, 1, w)
+		policySays(ctx, p, v1alpha1.ConditionScheduleCurrent, v1alpha1.ReasonWindowOver, "is over; remove it")
+	}, NodeTimeout(patience*2))
+})
