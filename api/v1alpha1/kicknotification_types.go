@@ -12,6 +12,9 @@ const NotificationSecretLabel = "kick.dev/notification"
 // the messages that KICK has sent about the request.
 const NotificationRecordPrefix = "notification.kick.dev/"
 
+// NotificationTestAnnotation on a KickNotification asks for one test message each time its value changes.
+const NotificationTestAnnotation = "kick.dev/test-message"
+
 // The keys of a Secret that a KickNotification uses.
 const (
 	// NotificationURLKey holds the URL to send to.
@@ -111,6 +114,34 @@ type KickNotificationStatus struct {
 	//
 	// +optional
 	Pause *NotificationPause `json:"pause,omitempty"`
+
+	// lastTest is the result of the latest test message.
+	//
+	// +optional
+	LastTest *NotificationTest `json:"lastTest,omitempty"`
+}
+
+// NotificationTest is the result of a test message.
+type NotificationTest struct {
+	// id is the value of the annotation kick.dev/test-message that asked for the test.
+	//
+	// +required
+	ID string `json:"id"`
+
+	// time is when KICK made the test.
+	//
+	// +required
+	Time metav1.Time `json:"time"`
+
+	// delivered is true if the receiver took the message.
+	//
+	// +required
+	Delivered bool `json:"delivered"`
+
+	// failure says why the message was not delivered.
+	//
+	// +optional
+	Failure string `json:"failure,omitempty"`
 }
 
 // NotificationPause is a pause that a receiver has asked for.

@@ -83,7 +83,7 @@ func (r *Controller) Reconcile(ctx context.Context, name types.NamespacedName) (
 	}
 	verdict, err := d.deliver(ctx, endpoint)
 	r.Metrics.NotificationsPending(r.states.pending(d.state, len(d.unsent)))
-	if err := errors.Join(err, r.save(ctx, present, verdict)); err != nil {
+	if err := errors.Join(err, r.save(ctx, present, verdict, d.lastTrial())); err != nil {
 		return ctrl.Result{}, err
 	}
 	return ctrl.Result{RequeueAfter: d.recheck()}, nil
@@ -112,9 +112,9 @@ type verdict struct {
 var inForce = verdict{reason: v1alpha1.ReasonSucceeded, message: "messages are sent"}
 
 // save stores a changed status, and then emits an event if the reason changed.
-func (r *Controller) save(ctx context.Context, present *v1alpha1.KickNotification, v verdict) error {
+func (r *Controller) save(ctx context.Context, present *v1alpha1.KickNotification, v verdict, trial *v1alpha1.NotificationTest) error {
 	changed := present.DeepCopy()
-	changed.Status.ObservedGeneration, changed.Status.Pause = present.Generation, v.pause
+	changed.Status.ObservedGeneration, changed.Status.Pause, changed.Status.LastTest = present.Generation, v.pause, trial
 	is := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
 	for _, c := range []struct {
 		kind   string

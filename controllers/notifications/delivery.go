@@ -105,7 +105,9 @@ func (d *delivery) deliver(ctx context.Context, endpoint notify.Endpoint) (verdi
 		return d.verdict(), err
 	}
 	var err error
-	if endpoint.URL != nil && d.due() && d.state.receiver.take(d.now) {
+	if d.trialOpen() {
+		err = d.try(ctx, endpoint)
+	} else if endpoint.URL != nil && d.due() && d.state.receiver.take(d.now, notify.Receiver.Free) {
 		err = d.send(ctx, endpoint)
 	}
 	return d.verdict(), errors.Join(err, d.keep(ctx))
@@ -150,16 +152,10 @@ func (d *delivery) nextAt() (time.Time, bool) {
 func (d *delivery) send(ctx context.Context, endpoint notify.Endpoint) error {
 	next, _ := d.state.refusals.Next(d.unsent)
 	event, format := d.unsent[next], d.notification.Spec.Format
-	message, err := notify.Compose(event, format)
+	outcome, err := d.attempt(ctx, endpoint, event)
 	if err != nil {
 		return err
 	}
-	outcome := d.sender.Send(ctx, endpoint, message)
-	if ctx.Err() != nil && !outcome.Delivered() {
-		return ctx.Err() // KICK is shutting down. The next leader sends the message.
-	}
-	now := d.Now()
-	d.state.receiver.answered(outcome, now)
 	log := d.log(ctx, event)
 	if outcome.Delivered() {
 		d.Metrics.Notified(format, report.MessageDelivered)
@@ -170,12 +166,26 @@ func (d *delivery) send(ctx context.Context, endpoint notify.Endpoint) error {
 		return err
 	}
 	d.state.failure = outcome.Failure
-	if (outcome.Answer == notify.Refused || outcome.Answer == notify.Faulty) && d.state.refusals.Add(event.ID, outcome, now) {
+	if (outcome.Answer == notify.Refused || outcome.Answer == notify.Faulty) && d.state.refusals.Add(event.ID, outcome, d.Now()) {
 		return d.giveUp(ctx, event, outcome.Failure)
 	}
 	d.Metrics.Notified(format, report.MessageFailed)
 	log.Info("could not send a message; will be tried again", "reason", outcome.Failure)
 	return nil
+}
+
+// attempt posts an event and notes the receiver's answer.
+func (d *delivery) attempt(ctx context.Context, endpoint notify.Endpoint, event notify.Event) (notify.Outcome, error) {
+	message, err := notify.Compose(event, d.notification.Spec.Format)
+	if err != nil {
+		return notify.Outcome{}, err
+	}
+	outcome := d.sender.Send(ctx, endpoint, message)
+	if ctx.Err() != nil && !outcome.Delivered() {
+		return outcome, ctx.Err() // KICK is shutting down. The next leader sends the message.
+	}
+	d.state.receiver.answered(outcome, d.Now())
+	return outcome, nil
 }
 
 // recheck returns the time until the next pass, zero for none. A threshold also causes a pass during a back-off, because the
@@ -184,6 +194,9 @@ func (d *delivery) recheck() time.Duration {
 	next := d.dueAt
 	if at, found := d.nextAt(); found && (next.IsZero() || at.Before(next)) {
 		next = at // This lies in the past if another notification took the turn.
+	}
+	if d.trialOpen() {
+		next = instant.Earliest(next, d.state.receiver.current().FreeForTrial())
 	}
 	if next.IsZero() {
 		return 0

@@ -37,7 +37,7 @@ func (d *delivery) endpoint(ctx context.Context) (notify.Endpoint, error) {
 		return notify.Endpoint{}, nil
 	}
 	present := secretAt{generation: d.notification.Generation, version: metadata.ResourceVersion}
-	if present == d.state.readAt && !d.due() {
+	if present == d.state.readAt && !d.due() && !d.trialOpen() {
 		return notify.Endpoint{}, nil
 	}
 	secret := &corev1.Secret{}

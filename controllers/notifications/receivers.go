@@ -24,10 +24,10 @@ func (r *receiver) current() notify.Receiver {
 }
 
 // take reserves the receiver for one message. It returns false if the message has to wait.
-func (r *receiver) take(now time.Time) bool {
+func (r *receiver) take(now time.Time, free func(notify.Receiver) time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.known.Gone || now.Before(r.known.Free()) {
+	if r.known.Gone || now.Before(free(r.known)) {
 		return false
 	}
 	r.known = r.known.Busy(now)

@@ -70,6 +70,9 @@ type state struct {
 	failure  string
 	refusals notify.Refusals
 
+	// trial is the result of the latest test message.
+	trial *v1alpha1.NotificationTest
+
 	records map[types.UID]remembered
 
 	mu   sync.Mutex

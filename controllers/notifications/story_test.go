@@ -176,11 +176,7 @@ func (s *story) finish() {
 // ready is the condition Ready of the notification.
 func (s *story) ready() metav1.Condition {
 	s.t.Helper()
-	present := &v1alpha1.KickNotification{}
-	if err := s.client.Get(s.t.Context(), notificationName, present); err != nil {
-		s.t.Fatal(err)
-	}
-	return *meta.FindStatusCondition(present.Status.Conditions, v1alpha1.ConditionReady)
+	return *meta.FindStatusCondition(s.stored().Status.Conditions, v1alpha1.ConditionReady)
 }
 
 // ended is a request that ended so long after the notification was created.

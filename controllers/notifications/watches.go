@@ -30,7 +30,7 @@ func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
 		Name: "kicknotification", Workers: notificationWorkers, Reconciler: queue.RetryRaces(r.Reconcile),
 		LogValues: func(name types.NamespacedName) []any { return []any{"notification", name.String()} },
 		Watches: slices.Concat(
-			rule{Keys: itself, Matters: queue.Respecified}.On(&v1alpha1.KickNotification{}),
+			rule{Keys: itself, Matters: respecifiedOrTried}.On(&v1alpha1.KickNotification{}),
 			rule{Keys: r.usersOfSecret, Matters: queue.Written, SkipInitial: true, Updates: collected}.On(source.Metadata(v1alpha1.Secret)),
 			[]queue.Watch[types.NamespacedName]{{Object: &v1alpha1.KickRequest{}, Handler: r.notificationsOfRequest()}},
 		),

@@ -12,12 +12,16 @@ import (
 func parseWorkload(namespace string, arguments []string) (workload.Key, error) {
 	text := strings.Join(arguments, "/")
 	kind, name, found := strings.Cut(text, "/")
-	if !found || name == "" || strings.Contains(name, "/") {
-		return workload.Key{}, fmt.Errorf("%q names no workload: write KIND/NAME, such as deployment/web", strings.Join(arguments, " "))
-	}
 	plain, _, _ := strings.Cut(kind, ".")
 	known, ok := workload.KindNamed(plain)
-	if !ok {
+	switch {
+	case ok && name == "":
+		return workload.Key{}, fmt.Errorf("%q lacks the name of the workload: write %s/NAME", text, kind)
+	case len(arguments) > 1 && strings.Contains(arguments[0], "/"):
+		return workload.Key{}, fmt.Errorf("%q is one argument too many: name a single workload", arguments[1])
+	case !found || name == "" || strings.Contains(name, "/"):
+		return workload.Key{}, fmt.Errorf("%q names no workload: write KIND/NAME, such as deployment/web", strings.Join(arguments, " "))
+	case !ok:
 		return workload.Key{}, fmt.Errorf("%q is not a kind that KICK restarts: write deployment, statefulset or daemonset", kind)
 	}
 	return workload.Key{Namespace: namespace, Kind: known, Name: name}, nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/cli-runtime/pkg/printers"
 	"sigs.k8s.io/yaml"
 )
@@ -28,7 +29,9 @@ const (
 // formatFlag adds -o with the formats that a command knows; the first is the default.
 func formatFlag(cmd *cobra.Command, into *format, known ...format) {
 	*into = known[0]
-	cmd.Flags().VarP(&formatValue{into, known}, "output", "o", "Output format")
+	value := &formatValue{into, known}
+	cmd.Flags().VarP(value, "output", "o", "Output format")
+	utilruntime.Must(cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(value.names(), cobra.ShellCompDirectiveNoFileComp)))
 }
 
 type formatValue struct {

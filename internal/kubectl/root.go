@@ -1,6 +1,6 @@
 // Package kubectl is the plugin `kubectl kick`. It shows what KICK waits for and why, and asks for restarts. It gathers
-// facts and decides with the same code as the controllers. It writes only KickRequests. It never reads the content of a
-// Secret or ConfigMap, except for the options that Reloader publishes.
+// facts and decides with the same code as the controllers. It writes only KickRequests and the annotation that asks for a
+// test message. It never reads the content of a Secret or ConfigMap, except for the options that Reloader publishes.
 package kubectl
 
 import (
@@ -52,8 +52,7 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 		Use:   "kubectl-kick",
 		Short: "Show what KICK does and why, and ask it for restarts",
 		Long: "Shows what KICK waits for and why, asks for restarts, tries policies out and finds what is wrong with an\n" +
-			"installation. It writes nothing but KickRequests, and only in `restart`. It shows no values of Secrets and\n" +
-			"ConfigMaps, and reads none.",
+			"installation. It edits no workloads. It shows no values of Secrets and ConfigMaps, and reads none.",
 		Version:       version,
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -67,8 +66,11 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	flags.StringVar(&to.kickNamespace, "kick-namespace", "", "The namespace that KICK is installed in; by default the plugin looks for it")
 	for _, add := range []func(*connection) *cobra.Command{
 		newStatus, newExplain, newWait, newRestart, newPreview, newCalendar, newTimeline, newDoctor, newMigrate, newVersion,
+		newTestNotification, newOptions,
 	} {
 		root.AddCommand(add(to))
 	}
+	explainUsage(root)
+	to.addCompletion(root)
 	return root
 }

@@ -113,6 +113,40 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Expect(leakOf(ctx, namespace)).To(BeEmpty())
 	}, NodeTimeout(patience*4))
 
+	It("sends a test message for a user who may not read its Secret", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		hook, n := newReceiver(), notification(namespace, "ops")
+		create(ctx, n)
+		kubectl(ctx, "create", "role", "tester", "-n", namespace, "--verb=get,patch", "--resource=kicknotifications")
+		kubectl(ctx, "create", "rolebinding", "tester", "-n", namespace, "--role=tester", "--user=tess")
+		Eventually(func() error { return clientOf(bed.As("tess")).Get(ctx, keyOf(n), n) }).WithContext(ctx).Should(Succeed())
+		test := []string{"test-notification", "ops", "-n", namespace, "--as", "tess"}
+		fails := func(flags ...string) string {
+			GinkgoHelper()
+			_, complaints, err := kick(ctx, slices.Concat(test, flags)...)
+			Expect(err).To(HaveOccurred())
+			return complaints
+		}
+		Expect(fails("--timeout", "1ns")).To(ContainSubstring("no result within 1ns"))
+		Expect(fails()).To(ContainSubstring("the Secret ops does not exist"))
+
+		create(ctx, hook.hook(namespace, "ops"))
+		notifying(ctx, n, v1alpha1.ReasonSucceeded)
+		hook.answers(status500)
+		Expect(fails()).To(ContainSubstring("status 500"))
+		diagnosis, _, _ := kick(ctx, "doctor")
+		Expect(diagnosis).To(ContainSubstring(namespace + "/ops, DeliveryFailing"))
+
+		hook.answers(nil)
+		Expect(shows(ctx, test...)).To(ContainSubstring("the receiver took the test message"))
+		Expect(hook.tried()).To(HaveLen(2))
+		Expect(hook.got()[0].body).To(HaveKeyWithValue("type", "Test"))
+		Expect(hook.got()[0].header.Get("Authorization")).To(Equal("Bearer " + hookToken))
+		notifying(ctx, n, v1alpha1.ReasonSucceeded)
+		Expect(n.Annotations).To(BeEmpty())
+		Expect(leakOf(ctx, namespace)).To(BeEmpty())
+	}, NodeTimeout(patience*2))
+
 	It("reports a request that waits too long", longStory, func(ctx SpecContext) {
 		namespace, source, _ := adoptedWeb(ctx)
 		hook, n := newReceiver(), notification(namespace, "ops")

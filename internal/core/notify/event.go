@@ -25,6 +25,8 @@ type Event struct {
 	Time metav1.MicroTime `json:"time"`
 	// Namespace of the request and the workload.
 	Namespace string `json:"namespace"`
+	// Notification is set only in a test message, which has no request and no workload.
+	Notification string `json:"notification,omitempty"`
 	// Request is the name of the request.
 	Request string `json:"request"`
 	// Workload is the target of the request.

@@ -34,6 +34,7 @@ var cloudEventTypes = map[v1alpha1.NotificationEvent]string{
 	v1alpha1.NotifyWaitingTooLong: "dev.kick.request.waiting",
 	v1alpha1.NotifySucceeded:      "dev.kick.request.succeeded",
 	v1alpha1.NotifyFailed:         "dev.kick.request.failed",
+	typeTest:                      "dev.kick.notification.test",
 }
 
 // Compose writes an event in a format.
@@ -43,12 +44,13 @@ func Compose(event Event, format v1alpha1.NotificationFormat) (Message, error) {
 	switch format {
 	case v1alpha1.FormatCloudEvents:
 		message.ContentType = "application/cloudevents+json"
+		object, subject := origin(event)
 		content = cloudEvent{
 			SpecVersion:     "1.0",
 			ID:              event.ID,
-			Source:          fmt.Sprintf("/apis/%s/namespaces/%s/kickrequests/%s", v1alpha1.GroupVersion, event.Namespace, event.Request),
+			Source:          fmt.Sprintf("/apis/%s/namespaces/%s/%s", v1alpha1.GroupVersion, event.Namespace, object),
 			Type:            cloudEventTypes[event.Type],
-			Subject:         fmt.Sprintf("%s/%s", event.Workload.Kind, event.Workload.Name),
+			Subject:         subject,
 			Time:            event.Time.UTC().Format(time.RFC3339Nano),
 			DataContentType: "application/json",
 			Data:            event,
@@ -65,6 +67,14 @@ func Compose(event Event, format v1alpha1.NotificationFormat) (Message, error) {
 	return message, nil
 }
 
+// origin returns the object that an event comes from, and the subject of its CloudEvent.
+func origin(event Event) (object, subject string) {
+	if event.Type == typeTest {
+		return "kicknotifications/" + event.Notification, "KickNotification/" + event.Notification
+	}
+	return "kickrequests/" + event.Request, fmt.Sprintf("%s/%s", event.Workload.Kind, event.Workload.Name)
+}
+
 // maxNamed is how many causes a sentence names.
 const maxNamed = 4
 
@@ -73,6 +83,9 @@ var escape = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // sentence says an event in words.
 func sentence(event Event) string {
+	if event.Type == typeTest {
+		return event.Message
+	}
 	what := map[v1alpha1.NotificationEvent]string{
 		v1alpha1.NotifyWaitingTooLong: "waits to be restarted",
 		v1alpha1.NotifySucceeded:      "was restarted",

@@ -73,6 +73,7 @@ func (p *Patient) Examine(ctx context.Context) []Finding {
 		{"GitOps", p.gitOps},
 		{"Policies", p.policies},
 		{"Requests", p.requests},
+		{"Notifications", p.notifications},
 	} {
 		p.check = check.name
 		check.look(ctx)

@@ -1,0 +1,89 @@
+package kubectl
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+const (
+	testPollInterval   = 250 * time.Millisecond
+	testCleanupTimeout = 5 * time.Second
+)
+
+func newTestNotification(c *connection) *cobra.Command {
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use:   "test-notification KICKNOTIFICATION",
+		Short: "Have KICK send a test message",
+		Long: "Has the manager send one test message, the way it sends all others, and shows the result. You need the right to\n" +
+			"get and patch the notification, and no right to its Secret. It exits with 1 unless the receiver takes the message.",
+		Example: "  kubectl kick test-notification team-chat -n shop",
+		Args:    cobra.ExactArgs(1),
+		RunE: c.withSession(func(ctx context.Context, s *session, arguments []string) error {
+			if timeout <= 0 {
+				return errors.New("--timeout must be above zero, such as 30s")
+			}
+			result, err := s.testNotification(ctx, arguments[0], timeout)
+			if err != nil {
+				return fmt.Errorf("test the notification %s of namespace %s: %w", arguments[0], s.namespace, err)
+			}
+			if !result.Delivered {
+				return fmt.Errorf("kicknotification/%s: the test message was not delivered: %s", arguments[0], result.Failure)
+			}
+			c.say("kicknotification/%s: the receiver took the test message", arguments[0])
+			return nil
+		}),
+	}
+	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "How long to wait for the result")
+	return cmd
+}
+
+// testNotification asks for a test message and waits for the result.
+func (s *session) testNotification(ctx context.Context, name string, timeout time.Duration) (*v1alpha1.NotificationTest, error) {
+	id, key := rand.Text(), types.NamespacedName{Namespace: s.namespace, Name: name}
+	asked := &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.NotificationTestAnnotation, id)
+	if err := s.client.Patch(ctx, asked, client.RawPatch(types.MergePatchType, patch)); err != nil {
+		return nil, err
+	}
+	defer s.endTest(ctx, asked, id)
+	var result *v1alpha1.NotificationTest
+	err := wait.PollUntilContextTimeout(ctx, testPollInterval, timeout, false, func(ctx context.Context) (bool, error) {
+		var present v1alpha1.KickNotification
+		if err := s.client.Get(ctx, key, &present); err != nil {
+			return false, err
+		}
+		if result = present.Status.LastTest; result != nil && result.ID == id {
+			return true, nil
+		}
+		if present.Annotations[v1alpha1.NotificationTestAnnotation] != id {
+			return false, errors.New("another write has replaced this test; try again")
+		}
+		return false, nil
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil, fmt.Errorf("KICK reported no result within %s; `kubectl kick doctor` checks that it runs, and in which version", timeout)
+	}
+	return result, err
+}
+
+// endTest removes the annotation, unless it belongs to another test by now. A manager that returns later then sends no stray message.
+func (s *session) endTest(ctx context.Context, asked *v1alpha1.KickNotification, id string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), testCleanupTimeout)
+	defer cancel()
+	path := "/metadata/annotations/" + strings.ReplaceAll(v1alpha1.NotificationTestAnnotation, "/", "~1")
+	patch := fmt.Appendf(nil, `[{"op":"test","path":%[1]q,"value":%[2]q},{"op":"remove","path":%[1]q}]`, path, id)
+	_ = s.client.Patch(ctx, asked, client.RawPatch(types.JSONPatchType, patch)) // A leftover annotation causes one message at most.
+}

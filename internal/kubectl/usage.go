@@ -1,0 +1,107 @@
+package kubectl
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// operand is a sort of argument. The usage line of a command names it, and completion and usage errors follow from that.
+type operand struct {
+	placeholder string
+	// wanted describes the argument to a user who left it out.
+	wanted  string
+	choices choices
+}
+
+var operands = []operand{
+	{"KIND/NAME", "a workload, such as deployment/web", workloadChoices},
+	{"KICKPOLICY", "the name of a KickPolicy", policyChoices},
+	{"KICKNOTIFICATION", "the name of a KickNotification", notificationChoices},
+}
+
+func operandOf(cmd *cobra.Command) (operand, bool) {
+	for _, known := range operands {
+		if strings.Contains(cmd.Use, known.placeholder) {
+			return known, true
+		}
+	}
+	return operand{}, false
+}
+
+// takesSeveral reports whether a command takes any number of operands. Such a command checks them itself.
+func takesSeveral(cmd *cobra.Command) bool { return strings.Contains(cmd.Use, "...") }
+
+// usageTemplate leaves the connection flags to the command options. They would bury the few flags of a command.
+const usageTemplate = `Usage:
+  {{if .HasAvailableSubCommands}}{{.CommandPath}} COMMAND{{else}}{{.UseLine}}{{end}}
+{{if .HasExample}}
+Examples:
+{{.Example}}
+{{end}}{{if .HasAvailableSubCommands}}
+Commands:{{range .Commands}}{{if .IsAvailableCommand}}
+  {{rpad .Name .NamePadding}} {{.Short}}{{end}}{{end}}
+{{end}}
+Flags:
+{{.LocalNonPersistentFlags.FlagUsages}}
+{{if .HasAvailableSubCommands}}Use "{{.CommandPath}} COMMAND --help" for more about a command.
+{{end}}Use "kubectl kick options" for the flags that all commands take, such as -n and --context.
+`
+
+func newOptions(c *connection) *cobra.Command {
+	return &cobra.Command{
+		Use:   "options",
+		Short: "List the flags that all commands take",
+		Args:  cobra.NoArgs,
+		Run: func(cmd *cobra.Command, _ []string) {
+			c.say("All commands take these flags:\n\n%s", strings.TrimRight(cmd.InheritedFlags().FlagUsages(), "\n"))
+		},
+	}
+}
+
+// explainUsage gives all commands their help and their usage errors.
+func explainUsage(root *cobra.Command) {
+	root.SetUsageTemplate(usageTemplate)
+	root.SetFlagErrorFunc(withUsage)
+	for _, cmd := range root.Commands() {
+		if count := cmd.Args; count != nil && !takesSeveral(cmd) {
+			cmd.Args = cobra.MatchAll(requireFlags, inWords(count))
+		}
+	}
+}
+
+func withUsage(cmd *cobra.Command, err error) error {
+	return fmt.Errorf("%w\nUsage: %s\nSee \"%s --help\" for more", err, cmd.UseLine(), cmd.CommandPath())
+}
+
+// inWords names the missing or surplus argument, where cobra's validators only count.
+func inWords(count cobra.PositionalArgs) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, arguments []string) error {
+		err := count(cmd, arguments)
+		if err == nil {
+			return nil
+		}
+		for i, argument := range slices.Backward(arguments) {
+			if count(cmd, arguments[:i]) == nil {
+				return withUsage(cmd, fmt.Errorf("%s does not expect the argument %q", cmd.Name(), argument))
+			}
+		}
+		if missing, found := operandOf(cmd); found {
+			err = fmt.Errorf("%s needs %s", cmd.Name(), missing.wanted)
+		}
+		return withUsage(cmd, err)
+	}
+}
+
+// requireFlags describes a required flag that is missing.
+func requireFlags(cmd *cobra.Command, _ []string) (err error) {
+	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
+		if _, required := flag.Annotations[cobra.BashCompOneRequiredFlag]; required && !flag.Changed {
+			err = withUsage(cmd, fmt.Errorf("%s needs --%s: %s", cmd.Name(), flag.Name, flag.Usage))
+		}
+	})
+	return err
+}

@@ -1,0 +1,86 @@
+package kubectl
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"k8s.io/cli-runtime/pkg/genericiooptions"
+
+	"github.com/kick-dev/kick/internal/testing/golden"
+)
+
+// typeLine runs a command line against an API server that refuses everything. A space at the end begins an empty argument.
+func typeLine(t *testing.T, line string) (code int, stdout, stderr string) {
+	t.Helper()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
+	defer server.Close()
+	kubeconfig := filepath.Join(t.TempDir(), "config")
+	if err := os.WriteFile(kubeconfig, fmt.Appendf(nil, `current-context: staging
+clusters: [{name: north, cluster: {server: %q}}]
+users: [{name: edith}]
+contexts: [{name: staging, context: {cluster: north}}, {name: production, context: {cluster: north}}]
+`, server.URL), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("KUBECONFIG", kubeconfig)
+	streams, _, out, complaints := genericiooptions.NewTestIOStreams()
+	code = Run(t.Context(), "v1.2.3", streams, strings.Split(line, " "))
+	return code, out.String(), complaints.String()
+}
+
+func TestUsageErrorsSayWhatIsMissing(t *testing.T) {
+	var all strings.Builder
+	for _, line := range []string{
+		"explain", "explain web", "explain deployment", "explain deploy/", "explain deployment/web deployment/api", "explain deployment web api",
+		"wait", "wait deployment/web --timeout", "wait deployment/web --timeout 10", "status --colour", "doctor shop", "preview policy.yaml",
+		"test-notification", "test-notification chat --timeout 0", "explian",
+	} {
+		code, out, complaints := typeLine(t, line)
+		if code != 1 || out != "" {
+			t.Errorf("%s: exit code %d, output %q", line, code, out)
+		}
+		fmt.Fprintf(&all, "$ kubectl kick %s\n%s\n", line, complaints)
+	}
+	golden.Compare(t, "usage-errors", all.String())
+}
+
+func TestHelpLeavesTheConnectionFlagsToOptions(t *testing.T) {
+	for line, own := range map[string]string{"--help": "doctor", "status --help": "--ended", "help wait": "--timeout"} {
+		_, help, _ := typeLine(t, line)
+		if strings.Contains(help, "--kubeconfig") || !strings.Contains(help, "kubectl kick options") || !strings.Contains(help, own) {
+			t.Errorf("%s:\n%s", line, help)
+		}
+	}
+	if _, options, _ := typeLine(t, "options"); !strings.Contains(options, "--kubeconfig") || !strings.Contains(options, "--kick-namespace") {
+		t.Error(options)
+	}
+}
+
+// The number is cobra's directive to the shell: 0 offers files, 4 offers none, 6 also adds no space, 8 filters files.
+func TestCompletionWithoutTheHelpOfACluster(t *testing.T) {
+	for line, want := range map[string]string{
+		"expl":                    "explain :4",
+		"explain ":                "daemonset/ deployment/ statefulset/ :6",
+		"wait st":                 "statefulset/ :6",
+		"explain deployment/":     ":4",
+		"explain deployment/web ": ":4",
+		"doctor ":                 ":4",
+		"doctor -o ":              "text json yaml :4",
+		"status --kubec":          "--kubeconfig :4",
+		"status --kubeconfig ":    ":0",
+		"status --context ":       "production staging :4",
+		"status --cluster ":       "north :4",
+		"status --user ":          "edith :4",
+		"preview -f ":             "yaml yml json :8",
+	} {
+		_, out, _ := typeLine(t, "__completeNoDesc "+line)
+		if got := strings.Join(strings.Fields(out), " "); got != want {
+			t.Errorf("%q: got %q, want %q", line, got, want)
+		}
+	}
+}
