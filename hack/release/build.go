@@ -32,7 +32,7 @@ func (r *release) buildBinaries(ctx context.Context) error {
 // describeBinaries writes the bills of materials from the build information in each binary.
 func (r *release) describeBinaries(ctx context.Context) error {
 	for _, b := range r.binaries {
-		_, err := command(ctx, nil, r.cyclonedx, "bin", "-json", "-noserial", "-version", r.version,
+		_, err := command(ctx, nil, r.cyclonedx, "bin", "-json", "-noserial", "-notimestamp", "-version", r.version,
 			"-output", r.path(b.sbom()), r.path(b.file()))
 		if err != nil {
 			return fmt.Errorf("describe %s: %w", b.file(), err)

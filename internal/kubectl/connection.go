@@ -89,13 +89,16 @@ func (c *connection) withSession(run func(context.Context, *session, []string) e
 
 // withWorkload makes the RunE of a command whose arguments name a workload.
 func (c *connection) withWorkload(run func(context.Context, *session, workload.Key) error) func(*cobra.Command, []string) error {
-	return c.withSession(func(ctx context.Context, s *session, arguments []string) error {
-		key, err := parseWorkload(s.namespace, arguments)
+	return func(cmd *cobra.Command, arguments []string) error {
+		key, err := parseWorkload("", arguments) // A usage error does not wait for the cluster.
 		if err != nil {
 			return err
 		}
-		return run(ctx, s, key)
-	})
+		return c.withSession(func(ctx context.Context, s *session, _ []string) error {
+			key.Namespace = s.namespace
+			return run(ctx, s, key)
+		})(cmd, arguments)
+	}
 }
 
 func (s *session) workloads() *workload.Client {

@@ -80,19 +80,19 @@ func TestArgumentsAreChecked(t *testing.T) {
 	}{
 		"no kind":        {[]string{"explain", "web"}, "write KIND/NAME"},
 		"another kind":   {[]string{"explain", "job/web"}, "deployment, statefulset or daemonset"},
-		"no name":        {[]string{"explain", "deployment/"}, "write KIND/NAME"},
-		"no workload":    {[]string{"wait"}, "accepts between 1 and 2 arg(s)"},
+		"no name":        {[]string{"explain", "deployment/"}, "write deployment/NAME"},
+		"no workload":    {[]string{"wait"}, "wait needs a workload"},
 		"no duration":    {[]string{"wait", "deployment/web", "--timeout", "soon"}, "invalid duration"},
 		"no format":      {[]string{"status", "-o", "xml"}, "must be one of text, wide, json, yaml"},
 		"too few days":   {[]string{"calendar", "web", "--days", "0"}, "between 1 and 366"},
 		"a wrong zone":   {[]string{"calendar", "web", "--time-zone", "Mars/Base"}, "Europe/Berlin"},
-		"no file":        {[]string{"preview"}, `required flag(s) "filename" not set`},
+		"no file":        {[]string{"preview"}, "preview needs --filename"},
 		"watching JSON":  {[]string{"status", "-w", "-o", "json"}, "-w shows text alone"},
 		"no such thing":  {[]string{"dance"}, `unknown command "dance"`},
 		"a missing file": {[]string{"preview", "-f", "gone.yaml"}, "gone.yaml"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			code, _, complaints := run(t, "", append(tc.arguments, "--server", "https://127.0.0.1:1")...)
+			code, _, complaints := typeLine(t, strings.Join(tc.arguments, " "))
 			if code != 1 || !strings.Contains(complaints, tc.says) {
 				t.Errorf("exit code %d, says %q, want %q", code, complaints, tc.says)
 			}
@@ -124,8 +124,8 @@ func TestEveryCommandHasHelp(t *testing.T) {
 			t.Errorf("the help does not name %s", command)
 		}
 		code, help, _ := run(t, "", command, "--help")
-		if code != 0 || !strings.Contains(help, "--context") || !strings.Contains(help, "--kubeconfig") || !strings.Contains(help, "--namespace") {
-			t.Errorf("%s lacks the flags of kubectl:\n%s", command, help)
+		if code != 0 || !strings.Contains(help, "kubectl kick options") {
+			t.Errorf("%s does not point to the flags of kubectl:\n%s", command, help)
 		}
 	}
 }
