@@ -614,6 +614,93 @@ spec:
 ---
 # Source: kick/templates/generated/webhook.yaml
 apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata:
+  name: "kick"
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+webhooks:
+- clientConfig:
+    service:
+      name: kick-webhook
+      namespace: "kick-system"
+      path: /redirect-restarts
+      port: 443
+  admissionReviewVersions:
+  - v1
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: request.userInfo.username != "system:serviceaccount:kick-system:kick"
+    name: not-by-kick
+  - expression: object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
+    name: stamp-written
+  matchPolicy: Equivalent
+  name: redirect.kick.dev
+  rules:
+  - apiGroups:
+    - apps
+    apiVersions:
+    - v1
+    operations:
+    - UPDATE
+    resources:
+    - deployments
+    - statefulsets
+    - daemonsets
+  sideEffects: None
+  timeoutSeconds: 2
+  namespaceSelector:
+    matchExpressions:
+    - key: kubernetes.io/metadata.name
+      operator: NotIn
+      values:
+      - kube-system
+      - kube-node-lease
+      - "kick-system"
+      - "cert-manager"
+      - "calico-system"
+      - "tigera-operator"
+      - "kube-flannel"
+      - "ovn-kubernetes"
+      - "openshift-ovn-kubernetes"
+- clientConfig:
+    service:
+      name: kick-webhook
+      namespace: "kick-system"
+      path: /tell-sources
+      port: 443
+  admissionReviewVersions:
+  - v1
+  failurePolicy: Fail
+  matchConditions:
+  - expression: object.?metadata.?annotations[?"kick.dev/sources"].hasValue() && request.dryRun
+    name: sources-asked
+  matchPolicy: Equivalent
+  name: sources.kick.dev
+  rules:
+  - apiGroups:
+    - kick.dev
+    apiVersions:
+    - v1alpha1
+    operations:
+    - CREATE
+    - UPDATE
+    resources:
+    - kickrequests
+  sideEffects: None
+  timeoutSeconds: 10
+
+---
+# Source: kick/templates/generated/webhook.yaml
+apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
   name: "kick"

@@ -227,11 +227,13 @@ spec:
                 default: Enforce
                 description: |-
                   guard applies when somebody other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the Pod template of a
-                  selected workload. Enforce refuses the write and explains how to ask KICK for a restart. Warn allows the write with a warning.
-                  Off allows the write. Every mode allows removing the annotation, and returning to the value of an existing revision (kubectl
-                  rollout undo). In YAML, "Off" needs its quotes.
+                  selected workload. Enforce refuses the write and explains how to ask KICK for a restart. Redirect takes the annotation out of the
+                  write, and KICK restarts the workload in the writer's name when its policies permit. Warn allows the write with a warning. Off
+                  allows the write. Every mode allows removing the annotation, and returning to the value of an existing revision (kubectl rollout
+                  undo). In YAML, "Off" needs its quotes.
                 enum:
                 - Enforce
+                - Redirect
                 - Warn
                 - "Off"
                 type: string

@@ -2,6 +2,95 @@
 {{- if .Values.webhook.enabled }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata:
+  name: {{ include "kick.fullname" . | quote }}
+  labels:
+    {{- include "kick.labels" . | nindent 4 }}
+  {{- with include "kick.webhookCAAnnotation" . }}{{ nindent 2 . }}{{ end }}
+webhooks:
+- clientConfig:
+    service:
+      name: {{ include "kick.webhookServiceName" . }}
+      namespace: {{ include "kick.namespace" . | quote }}
+      path: /redirect-restarts
+      port: 443
+    {{- with include "kick.webhookCABundle" . }}{{ nindent 4 . }}{{ end }}
+  admissionReviewVersions:
+  - v1
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: request.userInfo.username != "system:serviceaccount:{{ include "kick.namespace" . }}:{{ include "kick.serviceAccountName" . }}"
+    name: not-by-kick
+  - expression: object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
+    name: stamp-written
+  matchPolicy: Equivalent
+  name: redirect.kick.dev
+  rules:
+  - apiGroups:
+    - apps
+    apiVersions:
+    - v1
+    operations:
+    - UPDATE
+    resources:
+    - deployments
+    - statefulsets
+    - daemonsets
+  sideEffects: None
+  timeoutSeconds: 2
+  namespaceSelector:
+    matchExpressions:
+    - key: kubernetes.io/metadata.name
+      operator: NotIn
+      values:
+      - kube-system
+      - kube-node-lease
+      - {{ include "kick.namespace" . | quote }}
+      {{- range .Values.webhook.guard.excludedNamespaces }}
+      - {{ . | quote }}
+      {{- end }}
+    {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+- clientConfig:
+    service:
+      name: {{ include "kick.webhookServiceName" . }}
+      namespace: {{ include "kick.namespace" . | quote }}
+      path: /tell-sources
+      port: 443
+    {{- with include "kick.webhookCABundle" . }}{{ nindent 4 . }}{{ end }}
+  admissionReviewVersions:
+  - v1
+  failurePolicy: Fail
+  matchConditions:
+  - expression: object.?metadata.?annotations[?"kick.dev/sources"].hasValue() && request.dryRun
+    name: sources-asked
+  matchPolicy: Equivalent
+  name: sources.kick.dev
+  rules:
+  - apiGroups:
+    - kick.dev
+    apiVersions:
+    - v1alpha1
+    operations:
+    - CREATE
+    - UPDATE
+    resources:
+    - kickrequests
+  sideEffects: None
+  timeoutSeconds: 10
+  {{- if .Values.watchNamespaces }}
+  namespaceSelector:
+    matchExpressions:
+    {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- if .Values.webhook.enabled }}
+---
+apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
   name: {{ include "kick.fullname" . | quote }}
