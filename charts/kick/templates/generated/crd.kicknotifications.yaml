@@ -187,6 +187,28 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              lastTest:
+                description: lastTest is the result of the latest test message.
+                properties:
+                  delivered:
+                    description: delivered is true if the receiver took the message.
+                    type: boolean
+                  failure:
+                    description: failure says why the message was not delivered.
+                    type: string
+                  id:
+                    description: id is the value of the annotation kick.dev/test-message
+                      that asked for the test.
+                    type: string
+                  time:
+                    description: time is when KICK made the test.
+                    format: date-time
+                    type: string
+                required:
+                - delivered
+                - id
+                - time
+                type: object
               observedGeneration:
                 description: observedGeneration is the generation of the spec that
                   this status describes.
