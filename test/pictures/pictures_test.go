@@ -2,6 +2,8 @@ package pictures
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -76,10 +78,12 @@ func write(t *testing.T, name, content string) string {
 // This test proves that the checks can fail.
 func TestFaultsAreFound(t *testing.T) {
 	ctx := startBrowser(t)
+	elsewhere := httptest.NewServer(http.NotFoundHandler())
+	defer elsewhere.Close()
 	const drawing = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 300 200" width="300" height="200" style="background: #ffffff">%s</svg>`
 	for name, tc := range map[string]struct{ page, fault string }{
-		"a picture from elsewhere":  {`<img src="http://127.0.0.1:9/x.png">` + fmt.Sprintf(drawing, `<text x="9" y="20">a</text>`), "asks for http://127.0.0.1:9/x.png"},
-		"a style from elsewhere":    {`<link rel="stylesheet" href="http://127.0.0.1:9/x.css">` + fmt.Sprintf(drawing, `<text x="9" y="20">a</text>`), "asks for http://127.0.0.1:9/x.css"},
+		"a picture from elsewhere":  {`<img src="` + elsewhere.URL + `/x.png">` + fmt.Sprintf(drawing, `<text x="9" y="20">a</text>`), "asks for " + elsewhere.URL + "/x.png"},
+		"a style from elsewhere":    {`<link rel="stylesheet" href="` + elsewhere.URL + `/x.css">` + fmt.Sprintf(drawing, `<text x="9" y="20">a</text>`), "asks for " + elsewhere.URL + "/x.css"},
 		"a script that fails":       {`<script>nothing()</script>` + fmt.Sprintf(drawing, `<text x="9" y="20">a</text>`), "nothing is not defined"},
 		"a complaint":               {`<script>console.error("oh")</script>` + fmt.Sprintf(drawing, `<text x="9" y="20">a</text>`), `complains: "oh"`},
 		"no drawing":                {"<p>a</p>", "is empty"},
