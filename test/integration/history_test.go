@@ -43,7 +43,7 @@ var _ = Describe("The history of a request", func() {
 		Expect(k8s.DeleteAllOf(ctx, &eventsv1.Event{}, client.InNamespace(namespace))).To(Succeed())
 		Expect(existingRequest(ctx, w).Status.History).To(And(HaveLen(2), HaveEach(HaveField("Result", v1alpha1.ReasonSucceeded))))
 		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace)).To(why)
-		Expect(shows(ctx, "timeline", "deployment/web", "-n", namespace)).To(why)
+		Expect(shows(ctx, "timeline", "deployment/web", "--since", "7d", "-n", namespace)).To(why)
 		Eventually(func() []string { return logged(`"msg":"restart ended"`, namespace+"/deployment-web") }).WithContext(ctx).Should(ConsistOf(
 			MatchRegexp(`"result":"Succeeded","sources":\["Secret/db"\],"requestedBy":"olga","reason":"leaked password","override":true,`+
 				`"waitedSince":"[^"]+","waitedFor":\["OutsideSchedule"\]`),
