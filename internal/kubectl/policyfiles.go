@@ -20,7 +20,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
-	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/shape"
@@ -116,8 +115,8 @@ func readObjects(in io.Reader, file string) ([]*unstructured.Unstructured, error
 		if err != nil {
 			return objects, err
 		}
-		var content any
-		if err := yaml.UnmarshalStrict(document, &content); err != nil {
+		content, err := shape.Decode(document)
+		if err != nil {
 			return objects, fmt.Errorf("document %d is not valid YAML: %w", number, err)
 		}
 		objects = append(objects, objectsOf(content)...)

@@ -44,3 +44,21 @@ func TestPoliciesAreReadFromFilesAndFolders(t *testing.T) {
 		})
 	}
 }
+
+func TestASlipInAFileIsNamed(t *testing.T) {
+	for says, in := range map[string]string{
+		"line 5 is indented with a tab":  strings.Replace(sound, "  dryRun", "\tdryRun", 1),
+		"line 1 has a no-break space":    strings.Replace(sound, " ", "\u00a0", 1),
+		"line 1 is a Markdown fence":     "```yaml\n" + sound + "```\n",
+		"line 1 is a comment with //":    "// mine\n" + sound,
+		"line 7 begins cron with * or @": sound + "  schedule: {windows: [{cron: @daily}]}\n",
+		"lines end with CR alone":        strings.ReplaceAll(sound+"---\n"+sound, "\n", "\r"),
+		"whole number, without quotes":   sound + "  restart: {maxConcurrent: '5'}\n",
+		"without dashes":                 strings.Replace(sound, "{app: web}", "[app: web]", 1),
+		"write one of ":                  strings.Replace(sound, "KickPolicy", "ＫｉｃｋＰｏｌｉｃｙ", 1),
+	} {
+		if code, _, complaints := run(t, in, "preview", "--offline", "-f", "-"); code != 1 || !strings.Contains(complaints, says) {
+			t.Errorf("exit code %d, says %q, want %q", code, complaints, says)
+		}
+	}
+}

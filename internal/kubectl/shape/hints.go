@@ -22,7 +22,7 @@ var synonyms = map[string]string{
 
 // Meant returns the known name that a name misspells, empty if none is close.
 func Meant(name string, known []string) string {
-	meant, least := "", len(name)/3+1
+	meant, least := "", len([]rune(name))/3+1
 	for _, candidate := range known {
 		if distance := levenshtein.ComputeDistance(strings.ToLower(name), strings.ToLower(candidate)); distance < least {
 			meant, least = candidate, distance
@@ -101,6 +101,8 @@ func (s *Schema) remedy(fault *field.Error) string {
 	of, rest := s.follow(fault.Field)
 	_, example, exemplified := strings.Cut(of.Description, "Example: ")
 	switch {
+	case strings.Contains(fault.Detail, "of type integer"):
+		return "write a whole number, without quotes"
 	case exemplified && rest == "":
 		return "write a value such as " + example
 	case strings.Contains(fault.Detail, "of type string") && fault.BadValue != "array" && fault.BadValue != "object":

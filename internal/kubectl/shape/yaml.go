@@ -1,0 +1,40 @@
+package shape
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"regexp"
+
+	"sigs.k8s.io/yaml"
+)
+
+// slips are common causes of invalid YAML, for which the parser names only a symptom.
+var slips = []struct {
+	sign   *regexp.Regexp
+	remedy string
+}{
+	{regexp.MustCompile(`cron: +[*@]`), "begins cron with * or @: put the value in quotes"},
+	{regexp.MustCompile(`(?m)^ *\t`), "is indented with a tab: write spaces"},
+	{regexp.MustCompile(`\x{a0}`), "has a no-break space: write a plain space"},
+	{regexp.MustCompile("(?m)^```"), "is a Markdown fence: remove it"},
+	{regexp.MustCompile(`(?m)^ *//`), "is a comment with //: remove it"},
+}
+
+// Decode parses one document of YAML or JSON.
+func Decode(document []byte) (any, error) {
+	if bytes.Contains(document, []byte("\r---")) {
+		return nil, errors.New("its lines end with CR alone, which hides the documents after it: save the file with LF or CRLF")
+	}
+	var content any
+	err := yaml.UnmarshalStrict(document, &content)
+	if err == nil {
+		return content, nil
+	}
+	for _, slip := range slips {
+		if at := slip.sign.FindIndex(document); at != nil {
+			return nil, fmt.Errorf("%w\n  line %d %s", err, 1+bytes.Count(document[:at[0]], []byte("\n")), slip.remedy)
+		}
+	}
+	return nil, err
+}
