@@ -46,9 +46,9 @@ serviceAccount:
 
 # Roles for the people who work with KICK.
 userRoles:
-  # Whether to create the ClusterRoles <prefix>-view, <prefix>-edit and <prefix>-override. The first two
-  # aggregate into the cluster's view, edit and admin. You bind the third yourself. With watchNamespaces all
-  # three are Roles in each namespace, and you bind them all.
+  # Whether to create the ClusterRoles <prefix>-view, <prefix>-edit, <prefix>-restart and <prefix>-override. The
+  # first two aggregate into the cluster's view, edit and admin. You bind the others yourself. With
+  # watchNamespaces all four are Roles in each namespace, and you bind them all.
   create: true
 
 # The custom resource definitions.
