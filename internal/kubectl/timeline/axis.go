@@ -14,8 +14,8 @@ import (
 const (
 	// shortestBreak is the shortest pause that the axis leaves out.
 	shortestBreak = 30 * time.Minute
-	// maxBreaks leaves room for ten restarts, a waiting change, the present and the next opening.
-	maxBreaks = 12
+	// maxBreaks leaves room for ten restarts long after their changes, a waiting change, the present and the next opening.
+	maxBreaks = 24
 
 	breakWidth = 18.0
 	// padding keeps the marks at both ends of a stretch clear of the breaks.
@@ -26,8 +26,8 @@ const (
 
 // axis maps time to the drawing. It leaves out long pauses, and all stretches between the pauses have the same scale.
 type axis struct {
-	left      float64
-	stretches []stretch
+	left, width float64
+	stretches   []stretch
 	// scale is in pixels a second.
 	scale float64
 }
@@ -53,7 +53,7 @@ func (t Timeline) instants() []time.Time {
 	return instants
 }
 
-// newAxis spreads sorted instants over the width of the drawing.
+// newAxis spreads sorted instants over the drawing. Many breaks make the drawing wider.
 func newAxis(instants []time.Time, left float64) axis {
 	a, longest := axis{left: left}, longestKept(instants)
 	for i, at := range instants {
@@ -67,7 +67,8 @@ func newAxis(instants []time.Time, left float64) axis {
 	for _, s := range a.stretches {
 		seconds += s.seconds()
 	}
-	a.scale = (span + breakWidth - between*float64(len(a.stretches))) / seconds
+	a.width = max(span, (between+padding)*float64(len(a.stretches)))
+	a.scale = (a.width + breakWidth - between*float64(len(a.stretches))) / seconds
 	x := left + padding
 	for i, s := range a.stretches {
 		a.stretches[i].x = x

@@ -11,13 +11,14 @@ func TestTheAxisBreaksWhereNothingHappensForLong(t *testing.T) {
 		pauses []time.Duration
 		breaks int
 	}{
-		"one instant":                  {nil, 0},
-		"a short pause":                {[]time.Duration{time.Second, 29 * time.Minute}, 0},
-		"a freeze":                     {[]time.Duration{time.Minute, 10 * day, time.Minute}, 1},
-		"nothing but pauses":           {[]time.Duration{day, 10 * day}, 2},
-		"a pause within a busy day":    {append(slices.Repeat([]time.Duration{20 * time.Minute}, 30), time.Hour), 0},
-		"more pauses than have room":   {slices.Repeat([]time.Duration{day}, 30), 0},
-		"a freeze after many of those": {append(slices.Repeat([]time.Duration{time.Hour}, 30), 10*day), 1},
+		"one instant":                    {nil, 0},
+		"a short pause":                  {[]time.Duration{time.Second, 29 * time.Minute}, 0},
+		"a freeze":                       {[]time.Duration{time.Minute, 10 * day, time.Minute}, 1},
+		"nothing but pauses":             {[]time.Duration{day, 10 * day}, 2},
+		"a pause within a busy day":      {append(slices.Repeat([]time.Duration{20 * time.Minute}, 30), time.Hour), 0},
+		"ten changes wait for the night": {slices.Repeat([]time.Duration{10 * time.Hour, time.Minute, 14 * time.Hour}, 10), 20},
+		"more pauses than have room":     {slices.Repeat([]time.Duration{day}, 30), 0},
+		"a freeze after many of those":   {append(slices.Repeat([]time.Duration{time.Hour}, 30), 10*day), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			instants := []time.Time{time.Unix(0, 0)}
@@ -29,7 +30,7 @@ func TestTheAxisBreaksWhereNothingHappensForLong(t *testing.T) {
 				t.Errorf("%d breaks, want %d", got, tc.breaks)
 			}
 			for _, at := range instants {
-				if x := a.x(at); !(last < x && x < span) {
+				if x := a.x(at); !(last < x && x < a.width) {
 					t.Errorf("%s lies at %g, after %g", at, x, last)
 				}
 				last = a.x(at)

@@ -89,9 +89,9 @@ func (t Timeline) drawing() *picture.Drawing {
 	below := top + float64(len(t.Lanes))*row
 	instants := t.instants()
 	a := newAxis(instants, t.left())
-	d := picture.New(int(a.left+span+right), int(below+legend), t.title())
+	d := picture.New(int(a.left+a.width+right), int(below+legend), t.title())
 	first, last := instants[0].UTC(), instants[len(instants)-1].UTC()
-	d.Text(a.left+span, 26, "muted end", fmt.Sprintf("%s to %s UTC", first.Format(instantFormat), last.Format(instantFormat)))
+	d.Text(a.left+a.width, 26, "muted end", fmt.Sprintf("%s to %s UTC", first.Format(instantFormat), last.Format(instantFormat)))
 	a.drawTicks(d, below)
 	for i, lane := range t.Lanes {
 		lane.draw(d, a, top+float64(i)*row)
@@ -105,7 +105,7 @@ func (t Timeline) drawing() *picture.Drawing {
 func (l Lane) draw(d *picture.Drawing, a axis, y float64) {
 	d.Text(edge, y+20, "", picture.Shorten(l.Workload, longestName))
 	d.Text(edge, y+34, "muted", picture.Shorten(l.Namespace, longestName))
-	d.Bar(picture.Box{X: a.left, Y: y + 16, Width: span, Height: 12}, "plain", "")
+	d.Bar(picture.Box{X: a.left, Y: y + 16, Width: a.width, Height: 12}, "plain", "")
 	for _, last := range []bool{true, false} { // Bars come first, so that instants are drawn on top.
 		for _, item := range l.Items {
 			if (item.To != nil) == last {
