@@ -71,7 +71,7 @@ spec:
 		policySays(ctx, p, v1alpha1.ConditionScheduleCurrent, v1alpha1.ReasonWindowOver, "from 2020-12-20 until the end of 2021-01-04")
 		Expect(p.Status.NextOpenings).To(HaveEach(HaveField("From", HaveSuffix("T00:00:00+09:00"))))
 		Expect(p.Spec.Restart.MaxQuiet).To(Equal(lasts(24 * time.Hour)))
-		Expect(kubectl(ctx, "apply", "-f", file)).To(ContainSubstring("unchanged"))
+		Expect(kubectl(ctx, "get", "-f", file, "-o", "jsonpath={.spec.restart.maxQuiet}")).To(Equal("1d"), "a GitOps tool would see drift")
 	}, NodeTimeout(patience*2))
 
 	It("holds a restart during a freeze with dates, and points the freeze out once it is over", func(ctx SpecContext) {

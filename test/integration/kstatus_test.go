@@ -76,6 +76,8 @@ var requestStates = map[state]status.Status{
 
 // otherReasons belong to policies, to notifications, and to conditions that kstatus ignores.
 var otherReasons = []string{
+	v1alpha1.ReasonMatched, v1alpha1.ReasonNoWorkloads, v1alpha1.ReasonNothingSelected, v1alpha1.ReasonPodLabelsOnly,
+	v1alpha1.ReasonNoWindowOver, v1alpha1.ReasonWindowOver,
 	v1alpha1.ReasonSuspended, v1alpha1.ReasonSelectorInvalid, v1alpha1.ReasonReservedNamespace,
 	v1alpha1.ReasonSharedWorkloads, v1alpha1.ReasonNoOverlap,
 	v1alpha1.ReasonSecretMissing, v1alpha1.ReasonSecretNotPermitted, v1alpha1.ReasonSecretInvalid,
