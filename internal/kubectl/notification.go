@@ -74,7 +74,7 @@ func (s *session) testNotification(ctx context.Context, name string, timeout tim
 		return false, nil
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		return nil, fmt.Errorf("KICK reported no result within %s; `kubectl kick doctor` checks that it runs, and in which version", timeout)
+		return nil, fmt.Errorf("KICK reported no result within %s; `kubectl kick doctor` shows its health and version", timeout)
 	}
 	return result, err
 }
