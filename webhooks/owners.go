@@ -39,7 +39,8 @@ func restoreOwners(old, updated []metav1.ManagedFieldsEntry) ([]metav1.ManagedFi
 // managerIn finds the entry of the same field manager, the zero entry if there is none.
 func managerIn(entries []metav1.ManagedFieldsEntry, like metav1.ManagedFieldsEntry) metav1.ManagedFieldsEntry {
 	for _, e := range entries {
-		if e.Manager == like.Manager && e.Operation == like.Operation && e.Subresource == like.Subresource && e.APIVersion == like.APIVersion {
+		if e.Manager == like.Manager && e.Operation == like.Operation &&
+			e.Subresource == like.Subresource && e.APIVersion == like.APIVersion {
 			return e
 		}
 	}

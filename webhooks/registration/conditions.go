@@ -49,11 +49,13 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 		return []admissionregistrationv1.MatchCondition{notBy(account), rollback()}
 	case Redirect:
 		return []admissionregistrationv1.MatchCondition{
-			notBy(account), {Name: "stamp-written", Expression: written(v1alpha1.RestartedAtAnnotation) + " || " + written(RancherAnnotation)},
+			notBy(account),
+			{Name: "stamp-written", Expression: written(v1alpha1.RestartedAtAnnotation) + " || " + written(RancherAnnotation)},
 		}
 	case Sources:
 		return []admissionregistrationv1.MatchCondition{{
-			Name: "sources-asked", Expression: fmt.Sprintf("object.?metadata.?annotations[?%q].hasValue() && request.dryRun", SourcesAnnotation),
+			Name:       "sources-asked",
+			Expression: fmt.Sprintf("object.?metadata.?annotations[?%q].hasValue() && request.dryRun", SourcesAnnotation),
 		}}
 	default:
 		return nil

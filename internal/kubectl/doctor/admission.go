@@ -52,7 +52,8 @@ func (p *Patient) addMutating(ctx context.Context, found map[string]*admissionre
 	err := p.Client.List(ctx, &list)
 	for _, configuration := range list.Items {
 		for _, webhook := range configuration.Webhooks {
-			if service := webhook.ClientConfig.Service; webhookNames[webhook.Name] != "" && service != nil && service.Namespace == p.Namespace {
+			service := webhook.ClientConfig.Service
+			if webhookNames[webhook.Name] != "" && service != nil && service.Namespace == p.Namespace {
 				found[webhook.Name] = &admissionregistrationv1.ValidatingWebhook{Name: webhook.Name, ClientConfig: webhook.ClientConfig}
 			}
 		}
