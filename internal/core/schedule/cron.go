@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -45,12 +46,14 @@ func parseCron(expression string) (cron.Schedule, error) {
 	case strings.Contains(expression, "TZ="):
 		return nil, errors.New("a time zone does not belong in the expression; write it in the field timeZone")
 	case strings.HasPrefix(expression, "@"):
-		return nil, errors.New(`write @hourly, @daily, @weekly, @monthly, @yearly, or five fields such as "0 */2 * * *" for every two hours`)
+		return nil, errors.New(
+			`write @hourly, @daily, @weekly, @monthly, @yearly, or five fields such as "0 */2 * * *" for every two hours`)
 	case len(fields) != len(cronFields):
 		return nil, fmt.Errorf(`has %d fields; write five: minute, hour, day of month, month, day of week, such as "30 2 * * Mon-Fri"`,
 			len(fields))
 	}
-	plain := append(fields[:monthField:monthField], months(fields[monthField]), weekdays(fields[weekdayField]))
+	plain := slices.Clone(fields)
+	plain[monthField], plain[weekdayField] = months(fields[monthField]), weekdays(fields[weekdayField])
 	schedule, err := parser.Parse(strings.Join(plain, " "))
 	if err == nil {
 		return schedule, nil

@@ -2,7 +2,7 @@ package schedule_test
 
 import (
 	"archive/zip"
-	"go/build"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -42,7 +42,11 @@ func TestCronIsReadAsPeopleTypeIt(t *testing.T) {
 }
 
 func TestEveryZoneIsFoundInAnyLetterCase(t *testing.T) {
-	database, err := zip.OpenReader(filepath.Join(build.Default.GOROOT, "lib", "time", "zoneinfo.zip"))
+	root, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	database, err := zip.OpenReader(filepath.Join(strings.TrimSpace(string(root)), "lib", "time", "zoneinfo.zip"))
 	if err != nil {
 		t.Skipf("this installation of Go has no list of zones: %v", err)
 	}
