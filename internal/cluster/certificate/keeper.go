@@ -110,7 +110,7 @@ func (k *Keeper) pass(ctx context.Context) error {
 // stored returns the certificate of the Secret. It first replaces one that is missing, damaged or due.
 func (k *Keeper) stored(ctx context.Context) (tls.Certificate, error) {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: k.Secret.Namespace, Name: k.Secret.Name}, Type: corev1.SecretTypeTLS}
-	if err := k.Client.Get(ctx, k.Secret, secret); client.IgnoreNotFound(err) != nil {
+	if err := client.IgnoreNotFound(k.Client.Get(ctx, k.Secret, secret)); err != nil {
 		return tls.Certificate{}, err
 	}
 	pair, err := tls.X509KeyPair(secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey])
