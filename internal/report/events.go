@@ -59,7 +59,8 @@ func (e *Events) Kicked(workload runtime.Object, request *v1alpha1.KickRequest) 
 	case len(status.History) > 0:
 		record = &status.History[0]
 	}
-	e.Recorder.Eventf(workload, request, corev1.EventTypeNormal, EventKicked, actionRestart, "%s", note("restarting because of "+Why(record)))
+	e.Recorder.Eventf(workload, request, corev1.EventTypeNormal, EventKicked, actionRestart,
+		"%s", note("restarting because of "+Why(record)))
 }
 
 // severityOf follows the condition Stalled: Warning where a person has to act, Normal otherwise.
