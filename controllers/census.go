@@ -7,9 +7,10 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/report"
 )
@@ -18,23 +19,23 @@ import (
 const censusPatience = 5 * time.Second
 
 // census counts requests and policies in the cache.
-func census(cache client.Reader, store *ledger.Store, now time.Time) (report.Census, error) {
+func census(scopes *facts.Scopes, store *ledger.Store, now time.Time) (report.Census, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), censusPatience)
 	defer cancel()
 	var requests v1alpha1.KickRequestList
-	if err := cache.List(ctx, &requests); err != nil {
+	if err := scopes.Cache.List(ctx, &requests); err != nil {
 		return report.Census{}, fmt.Errorf("list the requests: %w", err)
 	}
-	var policies v1alpha1.KickPolicyList
-	if err := cache.List(ctx, &policies); err != nil {
-		return report.Census{}, fmt.Errorf("list the policies: %w", err)
+	policies, err := scopes.Stored(ctx, metav1.NamespaceAll)
+	if err != nil {
+		return report.Census{}, err
 	}
-	counted := count(requests.Items, policies.Items, now)
+	counted := count(requests.Items, policies, now)
 	counted.LedgerRecords = store.Size()
 	return counted, nil
 }
 
-func count(requests []v1alpha1.KickRequest, policies []v1alpha1.KickPolicy, now time.Time) report.Census {
+func count(requests []v1alpha1.KickRequest, policies []v1alpha1.Policy, now time.Time) report.Census {
 	census := report.Census{
 		Requests: map[v1alpha1.Phase]int{}, Blocked: map[string]int{}, Policies: map[string]int{},
 		Namespaces: map[string]report.Backlog{},
@@ -56,7 +57,7 @@ func count(requests []v1alpha1.KickRequest, policies []v1alpha1.KickPolicy, now 
 	}
 	for i := range policies {
 		status := "Unknown"
-		if ready := meta.FindStatusCondition(policies[i].Status.Conditions, v1alpha1.ConditionReady); ready != nil {
+		if ready := meta.FindStatusCondition(policies[i].State().Conditions, v1alpha1.ConditionReady); ready != nil {
 			status = string(ready.Status)
 		}
 		census.Policies[status]++

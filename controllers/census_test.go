@@ -33,7 +33,7 @@ func TestTheCensusCountsRequestsAndPoliciesByState(t *testing.T) {
 		requests[i].Namespace = namespace
 	}
 	ready := []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue}}
-	policies := []v1alpha1.KickPolicy{{}, {Status: v1alpha1.KickPolicyStatus{Conditions: ready}}}
+	policies := []v1alpha1.Policy{&v1alpha1.KickPolicy{}, &v1alpha1.ClusterKickPolicy{Status: v1alpha1.KickPolicyStatus{Conditions: ready}}}
 	want := report.Census{
 		Requests: map[v1alpha1.Phase]int{
 			v1alpha1.PhasePending: 1, v1alpha1.PhaseWaitingForGate: 2, v1alpha1.PhaseExecuting: 1, v1alpha1.PhaseSucceeded: 1,

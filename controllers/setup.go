@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/types"
+	policyclient "k8s.io/client-go/kubernetes/typed/policy/v1"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -19,6 +20,7 @@ import (
 	"github.com/kick-dev/kick/controllers/policies"
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/controllers/restarts"
+	"github.com/kick-dev/kick/internal/cluster/budget"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/owner"
@@ -37,7 +39,7 @@ import (
 // +kubebuilder:rbac:groups=apps,resources=deployments;statefulsets;daemonsets,verbs=get;list;watch;patch
 // +kubebuilder:rbac:groups=apps,resources=replicasets;controllerrevisions,verbs=list
 // +kubebuilder:rbac:groups=kick.dev,resources=kickpolicies,verbs=get;list;watch
-// +kubebuilder:rbac:groups=kick.dev,resources=kickpolicies/status,verbs=patch
+// +kubebuilder:rbac:groups=kick.dev,resources=kickpolicies/status;clusterkickpolicies/status,verbs=patch
 // +kubebuilder:rbac:groups=kick.dev,resources=kickrequests,verbs=get;list;watch;create;delete
 // +kubebuilder:rbac:groups=kick.dev,resources=kickrequests/status,verbs=update
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
@@ -85,6 +87,7 @@ type Cluster struct {
 		facts.Owners
 		policies.Tools
 	}
+	Budgets  facts.Budgets
 	Recorder events.EventRecorder
 	Registry prometheus.Registerer
 	// Clock is the local clock. It measures pauses and dates nothing.
@@ -116,13 +119,19 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	if err != nil {
 		return err
 	}
+	policyClient, err := policyclient.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return fmt.Errorf("set up the client for PodDisruptionBudgets: %w", err)
+	}
+	budgets := budget.NewCache(policyClient, options.WatchNamespaces)
 	c, err := New(Cluster{
-		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Owners: owners,
+		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets,
 		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{},
 	}, options)
 	if err != nil {
 		return err
 	}
+	budgets.Changed = c.restarts.WakeUnder
 	owners.Wanted = c.policies.WantedProviders
 	owners.Changed = func(_ context.Context, keys []workload.Key) { c.restarts.Wake(keys...) }
 	owners.ChangedUnlisted = c.restarts.WakeWaitingForOwners
@@ -130,7 +139,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		c.restarts.WakeWaitingForOwners(ctx)
 		c.policies.WakeGitOpsPolicies(ctx)
 	}
-	return errors.Join(mgr.Add(owners), mgr.Add(c.Flusher),
+	return errors.Join(mgr.Add(owners), mgr.Add(budgets), mgr.Add(c.Flusher),
 		c.Changes.AddTo(mgr), c.Restarts.AddTo(mgr), c.Policies.AddTo(mgr), c.Notifications.AddTo(mgr))
 }
 
@@ -143,7 +152,7 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 	now, recorder := options.Clock.Now, &report.Events{Recorder: cluster.Recorder}
 	store := ledger.NewStore(cluster.Live, cluster.Client, options.Namespace)
 	scopes := &facts.Scopes{
-		Cache: cluster.Client, Records: store, Reserved: options.Namespace, Watched: options.WatchNamespaces,
+		Cache: cluster.Client, Records: store, Budgets: cluster.Budgets, Reserved: options.Namespace, Watched: options.WatchNamespaces,
 		Sources: &source.Reader{Cache: options.Sources, Live: cluster.Live},
 		Workloads: &workload.Client{
 			Cache: cluster.Client, Live: cluster.Live, Writer: cluster.Client, Namespaced: options.WatchNamespaces != nil,
@@ -168,7 +177,7 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 	})
 	c.Changes, c.Restarts, c.Policies, c.Notifications = observer.Loop(), c.restarts.Loop(), c.policies.Loop(), notifier.Loop()
 	store.Written, store.WriteFailed, store.Undecided = counters.LedgerWritten, counters.LedgerWriteFailed, observer.Overtaken
-	err = report.RegisterCensus(cluster.Registry, func() (report.Census, error) { return census(cluster.Client, store, now()) })
+	err = report.RegisterCensus(cluster.Registry, func() (report.Census, error) { return census(scopes, store, now()) })
 	if err != nil {
 		return nil, fmt.Errorf("register the census: %w", err)
 	}

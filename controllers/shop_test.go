@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -27,6 +28,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/budget"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -72,7 +74,7 @@ func newShop(t *testing.T, limit int, names ...string) *shop {
 	s := &shop{t: t, clock: testingclock.NewFakeClock(shopOpens.Add(time.Hour)), calls: map[string]int{}}
 	s.refuse, s.lose = nothing, nothing
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, appsv1.AddToScheme, v1alpha1.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, appsv1.AddToScheme, policyv1.AddToScheme, v1alpha1.AddToScheme} {
 		if err := add(scheme); err != nil {
 			t.Fatal(err)
 		}
@@ -146,7 +148,8 @@ func (s *shop) lead(limit int) {
 	})
 	s.registry, s.recorder = prometheus.NewRegistry(), events.NewFakeRecorder(100)
 	var err error
-	s.Controllers, err = New(Cluster{Client: c, Live: c, Recorder: s.recorder, Registry: s.registry, Clock: s.clock}, Options{
+	cluster := Cluster{Client: c, Live: c, Budgets: budget.Reader{Client: c}, Recorder: s.recorder, Registry: s.registry, Clock: s.clock}
+	s.Controllers, err = New(cluster, Options{
 		Namespace: "kick-system", Sources: c, RequestTTL: time.Hour, Workers: 1, MaxConcurrentRestarts: limit, Clock: servertime.New(s.clock),
 	})
 	s.must(err)

@@ -42,8 +42,8 @@ type advised struct {
 }
 
 // advise warns of settings that are valid but probably unintended. Each warning is one line and starts with the field path.
-func advise(judged *v1alpha1.KickPolicy, parsed policy.Policy, around surroundings) []string {
-	a := advised{surroundings: around, spec: &judged.Spec, parsed: parsed}
+func advise(judged v1alpha1.Policy, parsed policy.Policy, around surroundings) []string {
+	a := advised{surroundings: around, spec: judged.Terms(), parsed: parsed}
 	for _, workload := range around.workloads {
 		if parsed.SelectsWorkload(workload.Labels) {
 			a.selected = append(a.selected, workload)
@@ -80,9 +80,15 @@ func atReservedNamespace(a advised) []string {
 var selectorPath = field.NewPath("spec", "discovery", "workloadSelector")
 
 func atSelection(a advised) []string {
-	selector := &a.spec.Discovery.WorkloadSelector
+	selector, where := &a.spec.Discovery.WorkloadSelector, "the namespace"
+	switch {
+	case a.parsed.OnlyRestrains:
+		return nil
+	case a.parsed.Cluster:
+		where = "the selected namespaces"
+	}
 	if len(selector.MatchLabels)+len(selector.MatchExpressions) == 0 {
-		return []string{fmt.Sprintf("%s: {} selects every Deployment, StatefulSet and DaemonSet of the namespace", selectorPath)}
+		return []string{fmt.Sprintf("%s: {} selects every Deployment, StatefulSet and DaemonSet of %s", selectorPath, where)}
 	}
 	if !a.listed || a.reserved {
 		return nil
@@ -108,8 +114,8 @@ func atOverlap(a advised) []string {
 			}
 		}
 		if len(shared) > 0 {
-			advice = append(advice, fmt.Sprintf("%s: KickPolicy %s selects %s, too; a restart then needs both policies to permit it",
-				selectorPath, other.Name, selection.Few(shared)))
+			advice = append(advice, fmt.Sprintf("%s: %s selects %s, too; a restart then needs both policies to permit it",
+				selectorPath, other.Title(), selection.Few(shared)))
 		}
 	}
 	slices.Sort(advice)

@@ -12,10 +12,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
@@ -36,13 +36,9 @@ const (
 type guard struct {
 	// decoder decodes a whole workload, which is needed only to read its revisions.
 	decoder admission.Decoder
-	// policies reads KickPolicies from the cache.
-	policies client.Reader
-	// workloads reads revisions from the API server.
-	workloads *workload.Client
-	clock     Clock
-	// namespace is KICK's own, which is never managed.
-	namespace string
+	// scopes reads policies from the cache, and revisions from the API server.
+	scopes *facts.Scopes
+	clock  Clock
 	// account is the user name of KICK's own service account.
 	account string
 	exempt  Exemptions
@@ -81,24 +77,24 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the object: %w", err))
 	}
-	facts, err := g.gather(ctx, request, old, updated)
+	judged, err := g.gather(ctx, request, old, updated)
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
 	var change *edit
-	if deciding, _ := strictest(facts.guards); deciding.mode == v1alpha1.GuardRedirect {
+	if deciding, _ := strictest(judged.guards); deciding.mode == v1alpha1.GuardRedirect {
 		if change, err = decodeEdit(request, stampAnnotation(old, updated)); err != nil {
 			return admission.Errored(http.StatusBadRequest, err)
 		}
-		facts.rolls, facts.declared = change.rolls(), change.declared()
+		judged.rolls, judged.declared = change.rolls(), change.declared()
 	}
-	decision := judge(facts)
+	decision := judge(judged)
 	if decision.effect == readHistory {
-		if facts.history, err = g.history(ctx, request, stampAnnotation(old, updated)); err != nil {
+		if judged.history, err = g.history(ctx, request, stampAnnotation(old, updated)); err != nil {
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
-		facts.historyRead = true
-		decision = judge(facts)
+		judged.historyRead = true
+		decision = judge(judged)
 	}
 	return respond(decision, change)
 }
@@ -155,13 +151,13 @@ func (g *guard) history(ctx context.Context, request admission.Request, annotati
 	}
 	object.SetNamespace(request.Namespace)
 	old, _ := workload.Of(object)
-	return g.workloads.Inspect(old).Stamps(ctx, annotation)
+	return g.scopes.Workloads.Inspect(old).Stamps(ctx, annotation)
 }
 
 // gather collects the facts that need no API request.
 func (g *guard) gather(ctx context.Context, request admission.Request, old, updated restartable) (write, error) {
 	annotation := stampAnnotation(old, updated)
-	facts := write{
+	judged := write{
 		old:     old.stamp(annotation),
 		updated: updated.stamp(annotation),
 		own:     g.account != "" && request.UserInfo.Username == g.account,
@@ -169,15 +165,9 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 
 		momentary: momentary(updated.stamp(annotation), g.clock.Now()),
 	}
-	if request.Namespace == g.namespace {
-		return facts, nil
-	}
-	var policies v1alpha1.KickPolicyList
-	if err := g.policies.List(ctx, &policies, client.InNamespace(request.Namespace), client.UnsafeDisableDeepCopy); err != nil {
-		return write{}, fmt.Errorf("list the policies of namespace %s: %w", request.Namespace, err)
-	}
-	facts.guards = guardsOf(policies.Items, old.Metadata.Labels, updated.Metadata.Labels)
-	return facts, nil
+	policies, err := g.scopes.Policies(ctx, request.Namespace)
+	judged.guards = guardsOf(policies, old.Metadata.Labels, updated.Metadata.Labels)
+	return judged, err
 }
 
 // answer turns a verdict into an admission response.

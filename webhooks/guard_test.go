@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
@@ -44,9 +45,10 @@ func newGuard(t testing.TB, funcs interceptor.Funcs, objects ...client.Object) *
 	scheme := testScheme(t)
 	c := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build(), funcs)
 	return &guard{
-		decoder: admission.NewDecoder(scheme), policies: c, workloads: &workload.Client{Live: c}, clock: testingclock.NewFakePassiveClock(noon),
-		namespace: "kick-system", account: "system:serviceaccount:kick-system:kick",
-		exempt: Exemptions{Users: []string{"root"}, Groups: []string{"on-call"}},
+		decoder: admission.NewDecoder(scheme), clock: testingclock.NewFakePassiveClock(noon),
+		scopes:  &facts.Scopes{Cache: c, Workloads: &workload.Client{Live: c}, Reserved: "kick-system"},
+		account: "system:serviceaccount:kick-system:kick",
+		exempt:  Exemptions{Users: []string{"root"}, Groups: []string{"on-call"}},
 	}
 }
 

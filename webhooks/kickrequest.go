@@ -43,12 +43,19 @@ type kickRequestValidator struct {
 
 // ValidateCreate implements admission.Validator.
 func (v *kickRequestValidator) ValidateCreate(ctx context.Context, created *v1alpha1.KickRequest) (admission.Warnings, error) {
-	return nil, v.validate(ctx, nil, created, validateName(created))
+	faults, err := v.validateProceed(ctx, nil, created)
+	if err != nil {
+		return nil, err
+	}
+	return nil, v.validate(ctx, nil, created, append(validateName(created), faults...))
 }
 
 // ValidateUpdate implements admission.Validator. It checks only the fields that the update changes.
 func (v *kickRequestValidator) ValidateUpdate(ctx context.Context, old, updated *v1alpha1.KickRequest) (admission.Warnings, error) {
-	var faults field.ErrorList
+	faults, err := v.validateProceed(ctx, old.Spec.Proceed, updated)
+	if err != nil {
+		return nil, err
+	}
 	if updated.Spec.TargetRef != old.Spec.TargetRef {
 		faults = append(faults, field.Forbidden(targetPath,
 			"is immutable: there is one request per workload, and another workload has another request"))

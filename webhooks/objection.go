@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // command is a command of the plugin for the written workload. It ends a message, so that people can copy it.
@@ -14,13 +16,14 @@ func command(verb string, request admission.Request) string {
 
 // named names a policy, and says so if it restarts nothing at present.
 func (g guarding) named() string {
+	title := policy.Policy{Name: g.policy, Cluster: g.cluster}.Title()
 	switch {
 	case g.suspended:
-		return "KickPolicy " + g.policy + " (suspended)"
+		return title + " (suspended)"
 	case g.dryRun:
-		return "KickPolicy " + g.policy + " (a dry run)"
+		return title + " (a dry run)"
 	default:
-		return "KickPolicy " + g.policy
+		return title
 	}
 }
 

@@ -45,7 +45,7 @@ func (r *redirector) Handle(ctx context.Context, written admission.Request) admi
 func (r *redirector) redirect(ctx context.Context, written admission.Request, change *edit) (admission.Response, error) {
 	present, uid := &v1alpha1.KickRequest{}, change.old.GetUID()
 	name := client.ObjectKey{Namespace: written.Namespace, Name: request.Name(v1alpha1.WorkloadKind(written.Kind.Kind), written.Name)}
-	if err := client.IgnoreNotFound(r.guard.workloads.Live.Get(ctx, name, present)); err != nil {
+	if err := client.IgnoreNotFound(r.guard.scopes.Workloads.Live.Get(ctx, name, present)); err != nil {
 		return admission.Response{}, fmt.Errorf("get request %s: %w", name, err)
 	}
 	var warnings []string

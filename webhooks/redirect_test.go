@@ -54,7 +54,7 @@ func newRedirector(t *testing.T, objects ...client.Object) *redirector {
 	policy := managing()
 	policy.Spec.Guard = v1alpha1.GuardRedirect
 	g := newGuard(t, interceptor.Funcs{}, append(objects, policy)...)
-	return &redirector{guard: g, ledger: ledger.Follower{Live: g.workloads.Live, Namespace: g.namespace}}
+	return &redirector{guard: g, ledger: ledger.Follower{Live: g.scopes.Workloads.Live, Namespace: g.scopes.Reserved}}
 }
 
 func TestARedirectedWriteKeepsItsOtherChangesAndPassesASecondCall(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/report"
@@ -23,6 +24,8 @@ import (
 type Options struct {
 	// Namespace is KICK's own, which no policy manages.
 	Namespace string
+	// WatchNamespaces are the namespaces whose objects are cached; nil stands for all.
+	WatchNamespaces []string
 	// ServiceAccount is the name of KICK's service account in that namespace. If it is empty, the guard treats no user as KICK.
 	ServiceAccount string
 	// Exempt lists the users and groups that may restart managed workloads by hand.
@@ -53,24 +56,23 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		return fmt.Errorf("register the metrics: %w", err)
 	}
 	workloads := &workload.Client{Cache: mgr.GetCache(), Live: mgr.GetAPIReader()}
+	scopes := &facts.Scopes{Cache: mgr.GetCache(), Workloads: workloads, Reserved: options.Namespace, Watched: options.WatchNamespaces}
 	stored := ledger.Follower{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
 	restarts := &guard{
-		decoder: admission.NewDecoder(mgr.GetScheme()), policies: mgr.GetCache(), workloads: workloads, clock: options.Clock,
-		namespace: options.Namespace, account: options.account(), exempt: options.Exempt,
+		decoder: admission.NewDecoder(mgr.GetScheme()), scopes: scopes, clock: options.Clock,
+		account: options.account(), exempt: options.Exempt,
 	}
 	for _, hook := range []struct {
 		name, path string
 		handler    admission.Handler
 	}{
-		{registration.KickPolicy, kickPolicyPath, admission.WithValidator(mgr.GetScheme(), &kickPolicyValidator{
-			cache: mgr.GetCache(), workloads: workloads, clock: options.Clock, namespace: options.Namespace,
-		})},
+		{registration.KickPolicy, kickPolicyPath, policyHandler(mgr.GetScheme(), scopes, options.Clock)},
 		{registration.KickRequest, kickRequestPath, admission.WithValidator(mgr.GetScheme(), &kickRequestValidator{
 			workloads: workloads, reviews: mgr.GetClient(), clock: options.Clock, account: options.account(),
 		})},
 		{registration.Guard, guardPath, verdictsOnly{sight: options.Sight, next: restarts}},
 		{registration.Redirect, redirectPath, verdictsOnly{sight: options.Sight, next: &redirector{guard: restarts, ledger: stored}}},
-		{registration.Sources, sourcesPath, &sourcesTeller{workloads: workloads, ledger: stored}},
+		{registration.Sources, sourcesPath, &sourcesTeller{scopes: scopes, ledger: stored}},
 	} {
 		counted := &counted{webhook: hook.name, next: hook.handler, counts: counts, clock: clock.RealClock{}}
 		var served http.Handler = &admission.Webhook{Handler: counted}

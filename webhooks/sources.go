@@ -26,8 +26,8 @@ const sourcesPath = "/tell-sources"
 // sourcesTeller tells kubectl kick wait how far KICK has read the sources of a workload. It answers in a dry run of the workload's
 // request, so the user needs no right to Secrets or to the ledger.
 type sourcesTeller struct {
-	workloads *workload.Client
-	ledger    ledger.Follower
+	scopes *facts.Scopes
+	ledger ledger.Follower
 }
 
 // Handle implements admission.Handler.
@@ -47,7 +47,7 @@ func (t *sourcesTeller) Handle(ctx context.Context, request admission.Request) a
 
 // readings reads from the API server, because the caller may have changed a source a moment ago.
 func (t *sourcesTeller) readings(ctx context.Context, key workload.Key) ([]byte, error) {
-	target, err := t.workloads.Read(ctx, key)
+	target, err := t.scopes.Workloads.Read(ctx, key)
 	if target == nil {
 		return nil, err
 	}
@@ -55,8 +55,8 @@ func (t *sourcesTeller) readings(ctx context.Context, key workload.Key) ([]byte,
 	if err != nil {
 		return nil, err
 	}
-	live := t.workloads.Live
-	scopes := &facts.Scopes{Cache: live, Sources: &source.Reader{Cache: live}, Records: records, Reserved: t.ledger.Namespace}
+	live, scopes := t.scopes.Workloads.Live, *t.scopes
+	scopes.Cache, scopes.Sources, scopes.Records = live, &source.Reader{Cache: live}, records
 	readings, err := scopes.Readings(ctx, target)
 	if err != nil {
 		return nil, err

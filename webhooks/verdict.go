@@ -30,9 +30,9 @@ type write struct {
 
 // guarding holds the settings of a policy that the guard needs.
 type guarding struct {
-	policy            string
-	mode              v1alpha1.GuardMode
-	suspended, dryRun bool
+	policy                     string
+	mode                       v1alpha1.GuardMode
+	cluster, suspended, dryRun bool
 }
 
 // rule names the reason of a verdict.
@@ -153,10 +153,10 @@ func strictest(policies []guarding) (guarding, bool) {
 	return ordered[0], true
 }
 
-// rank ranks policies. Only the lowest rank counts.
+// rank ranks policies. Only the lowest rank counts. A suspended cluster policy stays in force beside active ones.
 func rank(g guarding) int {
 	switch {
-	case g.suspended:
+	case g.suspended && !g.cluster:
 		return 2
 	case g.dryRun:
 		return 1
@@ -181,20 +181,20 @@ func strictness(mode v1alpha1.GuardMode) int {
 
 // guardsOf returns the policies that select the workload before or after the write. Removing a label in the same write
 // therefore does not bypass the guard.
-func guardsOf(policies []v1alpha1.KickPolicy, old, updated labels.Set) []guarding {
+func guardsOf(policies []policy.Policy, old, updated labels.Set) []guarding {
 	var guards []guarding
-	for i := range policies {
-		parsed, _ := policy.Parse(&policies[i]) // A policy with an invalid selector selects nothing.
-		if !parsed.SelectsWorkload(old) && !parsed.SelectsWorkload(updated) {
+	// A policy that only restrains must not send people to a dry run, which restarts nothing.
+	dry := policy.ScopeOf(policies, old).DryRun() && policy.ScopeOf(policies, updated).DryRun()
+	for _, p := range policies {
+		if !p.Reaches(old, policies) && !p.Reaches(updated, policies) || p.OnlyRestrains && (dry || p.DryRun && !p.Suspended) {
 			continue
 		}
-		spec := &policies[i].Spec
-		mode := spec.Guard
-		if mode == v1alpha1.GuardRedirect && !parsed.SelectsWorkload(updated) {
+		mode := p.Guard
+		if mode == v1alpha1.GuardRedirect && !p.Reaches(updated, policies) {
 			mode = v1alpha1.GuardEnforce // The policy could not make the restart any more.
 		}
 		guards = append(guards, guarding{
-			policy: policies[i].Name, mode: mode, suspended: spec.Suspend, dryRun: spec.DryRun,
+			policy: p.Name, mode: mode, cluster: p.Cluster, suspended: p.Suspended, dryRun: p.DryRun,
 		})
 	}
 	return guards

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 func enforcing(name string) guarding { return guarding{policy: name, mode: v1alpha1.GuardEnforce} }
@@ -106,10 +107,10 @@ func TestTheGuardRefusesForeignRestartsAndNothingElse(t *testing.T) {
 
 func TestAPolicyGuardsWhatItSelectsBeforeOrAfterTheWrite(t *testing.T) {
 	web := labels.Set{"app": "web"}
-	policies := []v1alpha1.KickPolicy{
-		*selecting("web", metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}),
-		*selecting("db", metav1.LabelSelector{MatchLabels: map[string]string{"app": "db"}}),
-		*selecting("broken", metav1.LabelSelector{MatchLabels: map[string]string{"app": "w e b"}}),
+	policies := []policy.Policy{
+		parse(t, selecting("web", metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}})),
+		parse(t, selecting("db", metav1.LabelSelector{MatchLabels: map[string]string{"app": "db"}})),
+		parse(t, selecting("broken", metav1.LabelSelector{MatchLabels: map[string]string{"app": "w e b"}})),
 	}
 	for name, tc := range map[string]struct {
 		old, updated labels.Set
@@ -140,4 +141,27 @@ func selecting(name string, selector metav1.LabelSelector) *v1alpha1.KickPolicy 
 	policy := policyOf(selector)
 	policy.Name = name
 	return policy
+}
+
+func TestAPolicyOfTheNamespaceCannotWeakenTheGuardOfAClusterPolicy(t *testing.T) {
+	for name, tc := range map[string]struct {
+		cluster v1alpha1.ClusterKickPolicySpec
+		own     *v1alpha1.KickPolicySpec
+		want    effect
+	}{
+		"a freeze alone manages nothing":  {v1alpha1.ClusterKickPolicySpec{}, nil, allow},
+		"a freeze":                        {v1alpha1.ClusterKickPolicySpec{}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardOff}, deny},
+		"a suspended one":                 {v1alpha1.ClusterKickPolicySpec{Suspend: true}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardOff}, deny},
+		"a freeze beside a dry run":       {v1alpha1.ClusterKickPolicySpec{}, &v1alpha1.KickPolicySpec{DryRun: true}, warn},
+		"a managing one beside a dry run": {v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}}, &v1alpha1.KickPolicySpec{DryRun: true}, deny},
+	} {
+		cluster, _ := policy.Parse(&v1alpha1.ClusterKickPolicy{Spec: tc.cluster})
+		policies := []policy.Policy{cluster}
+		if tc.own != nil {
+			policies = append(policies, parse(t, &v1alpha1.KickPolicy{Spec: *tc.own}))
+		}
+		if got := judge(write{updated: new("now"), momentary: true, guards: guardsOf(policies, nil, nil)}); got.effect != tc.want {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
 }

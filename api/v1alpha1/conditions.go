@@ -100,7 +100,7 @@ const (
 
 // Reasons of a KickRequest, by the phase in which they appear.
 const (
-	// ReasonPolicySuspended (WaitingForGate): every policy that selects the workload is suspended.
+	// ReasonPolicySuspended (WaitingForGate): every policy that selects the workload is suspended, or a cluster policy is.
 	ReasonPolicySuspended = "PolicySuspended"
 	// ReasonDryRun (WaitingForGate): the Pods are stale, and every policy that selects the workload is a dry run.
 	ReasonDryRun = "DryRun"
@@ -117,6 +117,12 @@ const (
 	ReasonNeverOpens = "NeverOpens"
 	// ReasonQuietPeriod (WaitingForGate): KICK waits for further changes, to cover them with one restart.
 	ReasonQuietPeriod = "QuietPeriod"
+	// ReasonDisruptionBudget (WaitingForGate): a PodDisruptionBudget of the workload has no room, because Pods are missing.
+	ReasonDisruptionBudget = "DisruptionBudget"
+	// ReasonAwaitingCanary (WaitingForGate): another workload tries the change first.
+	ReasonAwaitingCanary = "AwaitingCanary"
+	// ReasonCanaryFailed (WaitingForGate): the workload that tried the change first has failed.
+	ReasonCanaryFailed = "CanaryFailed"
 
 	// ReasonConfigurationError (WaitingForGate): a sync window of the owner's AppProject, or a setting of Argo CD it
 	// depends on, cannot be read. OutsideSchedule is also the reason while sync windows are closed.

@@ -19,6 +19,7 @@ var (
 func addKnownTypes(scheme *runtime.Scheme) error {
 	scheme.AddKnownTypes(GroupVersion,
 		&KickPolicy{}, &KickPolicyList{},
+		&ClusterKickPolicy{}, &ClusterKickPolicyList{},
 		&KickRequest{}, &KickRequestList{},
 		&KickLedger{}, &KickLedgerList{},
 		&KickNotification{}, &KickNotificationList{},

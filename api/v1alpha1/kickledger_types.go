@@ -74,6 +74,36 @@ type SourceRecord struct {
 	//
 	// +optional
 	Pending bool `json:"pending,omitempty"`
+
+	// gaps are the last times in which a Secret had lost all its keys. The digests then stay those of the last content.
+	//
+	// +optional
+	// +listType=atomic
+	Gaps []RecordedSpan `json:"gaps,omitempty"`
+
+	// contentAt is when the content itself last changed, for a record with gaps.
+	//
+	// +optional
+	ContentAt metav1.MicroTime `json:"contentAt,omitzero"`
+
+	// certificates are the last values of the key tls.crt, each from its arrival until the end of its validity.
+	//
+	// +optional
+	// +listType=atomic
+	Certificates []RecordedSpan `json:"certificates,omitempty"`
+}
+
+// RecordedSpan is a span of time in the record of a source.
+type RecordedSpan struct {
+	// from is its start.
+	//
+	// +required
+	From metav1.MicroTime `json:"from"`
+
+	// until is its end, if it has one.
+	//
+	// +optional
+	Until metav1.MicroTime `json:"until,omitzero"`
 }
 
 // recordFields are the fields of a SourceRecord without its methods.

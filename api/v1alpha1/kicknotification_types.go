@@ -30,7 +30,8 @@ type NotificationEvent string
 
 // The events of a KickNotification.
 const (
-	// NotifyWaitingTooLong: a request has been open for spec.waitingThreshold. KICK reports each such wait once.
+	// NotifyWaitingTooLong: a request has been open for spec.waitingThreshold, or the certificate of its Pods ends before the
+	// schedule opens. KICK reports each once.
 	NotifyWaitingTooLong NotificationEvent = "WaitingTooLong"
 	// NotifySucceeded: a request ended in phase Succeeded.
 	NotifySucceeded NotificationEvent = "Succeeded"

@@ -71,6 +71,19 @@ const (
 	GuardOff GuardMode = "Off"
 )
 
+// BudgetMode says whether restarts wait for PodDisruptionBudgets.
+//
+// +kubebuilder:validation:Enum=Respect;Ignore
+type BudgetMode string
+
+// The modes.
+const (
+	// BudgetsRespect waits for room.
+	BudgetsRespect BudgetMode = "Respect"
+	// BudgetsIgnore restarts regardless, unless another policy of the workload respects budgets.
+	BudgetsIgnore BudgetMode = "Ignore"
+)
+
 // GitOps says whether restarts wait for Argo CD or Flux.
 type GitOps struct {
 	// provider is the tool that deploys the workloads. With ArgoCD or Flux, each workload has to belong to exactly one object of that
@@ -143,6 +156,23 @@ type Restart struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=2147483647
 	MaxConcurrent *int32 `json:"maxConcurrent,omitempty"`
+
+	// canary is how many of the workloads that a change concerns restart first. The others follow when those have succeeded, and wait
+	// if one fails. The label kick.dev/canary: "true" puts a workload first. Otherwise KICK prefers Deployments with a rolling update,
+	// and then workloads with few Pods. By default all workloads restart at once.
+	//
+	// Example: 1
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=2147483647
+	Canary int32 `json:"canary,omitempty"`
+
+	// disruptionBudgets says whether restarts respect the PodDisruptionBudgets of their Pods. With Respect, the default, a restart waits
+	// while a budget has no room because Pods are missing, and the workloads of one budget restart one at a time.
+	//
+	// +optional
+	DisruptionBudgets BudgetMode `json:"disruptionBudgets,omitempty"`
 
 	// rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After
 	// the deadline KICK's own restart fails, and somebody else's rollout no longer holds a restart back. A rollout that makes progress

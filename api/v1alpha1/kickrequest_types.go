@@ -18,6 +18,11 @@ type KickRequestSpec struct {
 	//
 	// +optional
 	Manual *ManualRestart `json:"manual,omitempty"`
+
+	// proceed lets the workloads go on that wait for this one as their canary. kubectl kick proceed sets it.
+	//
+	// +optional
+	Proceed *Proceed `json:"proceed,omitempty"`
 }
 
 // ManualRestart asks for a restart by hand.
@@ -47,7 +52,8 @@ type ManualRestart struct {
 	// +kubebuilder:validation:MaxLength=1024
 	Reason string `json:"reason,omitempty"`
 
-	// override lets the restart pass closed windows and GitOps checks. The user needs the verb override on kickrequests. KICK ignores
+	// override lets the restart pass closed windows, GitOps checks, disruption budgets and canaries.
+	// The user needs the verb override on kickrequests. KICK ignores
 	// the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
 	// concurrent restarts still apply.
 	//
@@ -163,25 +169,6 @@ type Owner struct {
 	Project string `json:"project,omitempty"`
 }
 
-// Gate describes the check that holds a restart back.
-type Gate struct {
-	// reason is the first check that blocks, also shown by the conditions.
-	//
-	// +required
-	Reason string `json:"reason"`
-
-	// message explains the wait.
-	//
-	// +optional
-	Message string `json:"message,omitempty"`
-
-	// requeueAt is the next instant at which the schedules of all policies are open, RFC 3339 in the time zone of the
-	// window that decides it. Absent when the gate does not wait for an instant.
-	//
-	// +optional
-	RequeueAt string `json:"requeueAt,omitempty"`
-}
-
 // KickRequestStatus is the observed state of a request.
 type KickRequestStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
@@ -223,6 +210,11 @@ type KickRequestStatus struct {
 	//
 	// +optional
 	Gate *Gate `json:"gate,omitempty"`
+
+	// certificate is the certificate that the stale Pods run on, while windows may keep a renewed one from them.
+	//
+	// +optional
+	Certificate *RunningCertificate `json:"certificate,omitempty"`
 
 	// currentRollout is the running restart in phase Executing, and the last rollout of the request in other phases.
 	//

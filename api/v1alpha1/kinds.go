@@ -27,6 +27,9 @@ const (
 // revision. Kubernetes documents it as the mark of `kubectl rollout restart`.
 const RestartedAtAnnotation = "kubectl.kubernetes.io/restartedAt"
 
+// CanaryLabel on a workload, with the value "true", makes it the first to restart under a policy with canaries.
+const CanaryLabel = "kick.dev/canary"
+
 // FieldManager is the name under which KICK writes to workloads. It must not begin with "kubectl", because Flux
 // removes fields of such managers when it applies.
 const FieldManager = "kick"

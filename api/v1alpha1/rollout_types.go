@@ -41,6 +41,11 @@ type Rollout struct {
 	// +optional
 	Manual bool `json:"manual,omitempty"`
 
+	// canary says for which change this restart goes first, and why. It is empty if no workload waits for it.
+	//
+	// +optional
+	Canary string `json:"canary,omitempty"`
+
 	// covers lists the newest 256 changes that KICK knew when it decided. The Pods of this rollout carry at least this content.
 	//
 	// +optional

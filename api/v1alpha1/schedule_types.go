@@ -10,6 +10,14 @@ type Schedule struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
 	Windows []Window `json:"windows,omitempty"`
+
+	// expiry lets a restart pass the closed windows of this policy so long before the certificate ends that the Pods run on. It applies
+	// if the key tls.crt of a source holds a certificate that ends later. By default KICK only warns.
+	//
+	// Example: 24h
+	//
+	// +optional
+	Expiry *Duration `json:"expiry,omitempty"`
 }
 
 // WindowKind says what a window does while it is active.

@@ -37,6 +37,11 @@ annotations:
       name: kickrequests.kick.dev
       displayName: KickRequest
       description: Follows the restarts of one workload.
+    - kind: ClusterKickPolicy
+      version: v1alpha1
+      name: clusterkickpolicies.kick.dev
+      displayName: ClusterKickPolicy
+      description: Manages or restrains the workloads of many namespaces.
     - kind: KickNotification
       version: v1alpha1
       name: kicknotifications.kick.dev

@@ -144,11 +144,12 @@ func (p *parts) addControllers() error {
 func (p *parts) addWebhooks() error {
 	o := p.options
 	err := webhooks.SetupWithManager(p.mgr, webhooks.Options{
-		Namespace:      o.namespace,
-		ServiceAccount: o.serviceAccount,
-		Exempt:         o.exempt,
-		Clock:          p.clock,
-		Sight:          func() error { return p.watches.Check(nil) },
+		Namespace:       o.namespace,
+		WatchNamespaces: cachedNamespaces(o),
+		ServiceAccount:  o.serviceAccount,
+		Exempt:          o.exempt,
+		Clock:           p.clock,
+		Sight:           func() error { return p.watches.Check(nil) },
 	})
 	if err != nil {
 		return fmt.Errorf("set up the webhooks: %w", err)

@@ -36,6 +36,40 @@ metadata:
     helm.sh/chart: kick-0.1.0
 
 ---
+# Source: kick/templates/clusterpolicyroles.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kick-cluster-edit
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+rules:
+- apiGroups: [kick.dev]
+  resources: [clusterkickpolicies]
+  verbs: [create, delete, deletecollection, get, list, patch, update, watch]
+
+---
+# Source: kick/templates/clusterpolicyroles.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kick-cluster-view
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+rules:
+- apiGroups: [kick.dev]
+  resources: [clusterkickpolicies]
+  verbs: [get, list, watch]
+
+---
 # Source: kick/templates/generated/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -129,6 +163,13 @@ rules:
   verbs:
   - update
 - apiGroups:
+  - policy
+  resources:
+  - poddisruptionbudgets
+  verbs:
+  - list
+  - watch
+- apiGroups:
   - argoproj.io
   resources:
   - applications
@@ -149,6 +190,14 @@ rules:
   - kustomize.toolkit.fluxcd.io
   resources:
   - kustomizations
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
+  - namespaces
   verbs:
   - get
   - list
@@ -179,6 +228,20 @@ rules:
   - subjectaccessreviews
   verbs:
   - create
+- apiGroups:
+  - kick.dev
+  resources:
+  - clusterkickpolicies
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - kick.dev
+  resources:
+  - clusterkickpolicies/status
+  verbs:
+  - patch
 
 ---
 # Source: kick/templates/selfsigned.yaml
@@ -269,6 +332,9 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [list]
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get]
 
 ---
 # Source: kick/templates/userroles.yaml
@@ -286,6 +352,25 @@ rules:
 - apiGroups: [kick.dev]
   resources: [kickrequests]
   verbs: [override]
+
+---
+# Source: kick/templates/clusterpolicyroles.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: kick-cluster-view
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: kick-cluster-view
+subjects:
+- {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated"}
 
 ---
 # Source: kick/templates/generated/rbac.yaml
@@ -790,6 +875,7 @@ webhooks:
     - UPDATE
     resources:
     - kickpolicies
+    - clusterkickpolicies
   sideEffects: None
   timeoutSeconds: 5
 - clientConfig:

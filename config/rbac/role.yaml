@@ -8,6 +8,7 @@ rules:
   - ""
   resources:
   - configmaps
+  - namespaces
   - secrets
   verbs:
   - get
@@ -92,6 +93,7 @@ rules:
 - apiGroups:
   - kick.dev
   resources:
+  - clusterkickpolicies
   - kicknotifications
   - kickpolicies
   verbs:
@@ -101,6 +103,7 @@ rules:
 - apiGroups:
   - kick.dev
   resources:
+  - clusterkickpolicies/status
   - kicknotifications/status
   - kickpolicies/status
   verbs:
@@ -128,6 +131,13 @@ rules:
   - kustomizations
   verbs:
   - get
+  - list
+  - watch
+- apiGroups:
+  - policy
+  resources:
+  - poddisruptionbudgets
+  verbs:
   - list
   - watch
 ---

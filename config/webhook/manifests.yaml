@@ -98,6 +98,7 @@ webhooks:
     - UPDATE
     resources:
     - kickpolicies
+    - clusterkickpolicies
   sideEffects: None
   timeoutSeconds: 5
 - admissionReviewVersions:

@@ -143,9 +143,9 @@ func (c *Controller) settled(key source.Key, metadata *metav1.PartialObjectMetad
 	return again, again > 0
 }
 
-// canCompare reports whether a record exists and was made with the present key and encoding.
+// canCompare reports whether a record exists, is complete, and was made with the present key and encoding.
 func (c *Controller) canCompare(record *observation.Record) bool {
-	return record != nil && record.KeyID == c.Ledger.Key().ID && record.Encoding == fingerprint.Encoding
+	return record != nil && record.KeyID == c.Ledger.Key().ID && record.Encoding == fingerprint.Encoding && !record.CertificateUnread()
 }
 
 // observe brings the record of a source up to date. It returns nil if the source is gone.
@@ -164,7 +164,7 @@ func (c *Controller) observe(ctx context.Context, key source.Key, metadata *meta
 		return nil, err
 	}
 	c.restless.note(key, result)
-	if result != observation.NoChange && result != observation.MetaOnly {
+	if result != observation.NoChange && result != observation.MetaOnly || record.CertificateUnread() {
 		ctrl.LoggerFrom(ctx).Info("observed a source", "result", result, "changedAt", next.ChangedAt)
 		return next, c.Ledger.Put(ctx, key, record, *next)
 	}
@@ -198,6 +198,7 @@ func (c *Controller) deliver(
 	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, record *observation.Record, consumers []facts.Consumer,
 ) error {
 	errs, delay := make([]error, len(consumers)), min(time.Duration(c.Backlog())*delayPerSource, longestDelay)
+	defer c.Restarts.Wake(c.Restarts.ReserveForDegraded(consumers)...)
 	workqueue.ParallelizeUntil(ctx, min(fanOut, c.Workers), len(consumers), func(i int) {
 		target := consumers[i].Workload
 		reference, _ := target.Reference(key.Source)

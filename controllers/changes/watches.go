@@ -9,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
@@ -19,7 +20,7 @@ type rule = queue.Rule[source.Key]
 func (c *Controller) Loop() queue.Loop[source.Key] {
 	watches := slices.Concat(
 		rule{Keys: consumedBy, Matters: queue.Respecified}.On(workload.Objects()...),
-		rule{Keys: c.consumedInNamespaceOf, Matters: queue.Respecified}.On(&v1alpha1.KickPolicy{}),
+		rule{Keys: c.consumedInReachOf, Matters: queue.Respecified}.On(c.Scopes.PolicyObjects()...),
 	)
 	for _, kind := range source.Kinds() {
 		watches = append(watches, c.watchSources(kind))
@@ -59,8 +60,8 @@ func consumedBy(_ context.Context, object client.Object) ([]source.Key, error) {
 	return sourcesOf(w), nil
 }
 
-func (c *Controller) consumedInNamespaceOf(ctx context.Context, object client.Object) ([]source.Key, error) {
-	workloads, err := c.Scopes.Workloads.InNamespace(ctx, object.GetNamespace())
+func (c *Controller) consumedInReachOf(ctx context.Context, object client.Object) ([]source.Key, error) {
+	workloads, err := c.Scopes.Workloads.InNamespace(ctx, facts.Reach(object))
 	return sourcesOf(workloads...), err
 }
 

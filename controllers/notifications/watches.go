@@ -92,7 +92,8 @@ func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.O
 // movedOn reports whether an update of a request may cause a new event.
 func movedOn(before, after *v1alpha1.KickRequest) bool {
 	return before.Status.Phase != after.Status.Phase || !before.Status.OpenSince().Equal(after.Status.OpenSince()) ||
-		!before.Status.CompletedAt.Equal(after.Status.CompletedAt)
+		!before.Status.CompletedAt.Equal(after.Status.CompletedAt) ||
+		!before.Status.CertificateWarnedAt().Equal(after.Status.CertificateWarnedAt())
 }
 
 func (r *Controller) notificationsIn(ctx context.Context, namespace string) []v1alpha1.KickNotification {

@@ -1,4 +1,4 @@
-// Package policies reports on KickPolicies. It enforces nothing: the other controllers read the policies whenever they decide.
+// Package policies reports on policies of both kinds. It enforces nothing: the other controllers read the policies whenever they decide.
 package policies
 
 import (
@@ -41,13 +41,16 @@ type Controller struct {
 }
 
 func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (ctrl.Result, error) {
-	present := &v1alpha1.KickPolicy{}
+	var present v1alpha1.Policy = &v1alpha1.KickPolicy{}
+	if name.Namespace == "" {
+		present = &v1alpha1.ClusterKickPolicy{}
+	}
 	if err := r.Client.Get(ctx, name, present); err != nil {
 		delete(r.sampled, name)
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
 	parsed, faults := policy.Parse(present)
-	status := *present.Status.DeepCopy()
+	status := *present.State().DeepCopy()
 	r.conditions(ctx, &status, present, parsed, faults)
 	again := r.setOpenings(&status, parsed)
 	result, err := r.count(ctx, &status, present, parsed)
@@ -56,11 +59,11 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	if again > 0 && (result.RequeueAfter == 0 || again < result.RequeueAfter) {
 		result.RequeueAfter = again
 	}
-	if err != nil || equality.Semantic.DeepEqual(status, present.Status) {
+	if err != nil || equality.Semantic.DeepEqual(status, *present.State()) {
 		return result, err
 	}
-	changed := present.DeepCopy()
-	changed.Status = status
+	changed := present.DeepCopyObject().(v1alpha1.Policy)
+	*changed.State() = status
 	patch := client.MergeFromWithOptions(present, client.MergeFromWithOptimisticLock{})
 	if err := r.Client.Status().Patch(ctx, changed, patch, client.FieldOwner(v1alpha1.FieldManager)); err != nil {
 		return ctrl.Result{}, fmt.Errorf("store the status of policy %s: %w", name, err)
@@ -70,10 +73,10 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 }
 
 // announce emits an event when the reason of a policy changes. A new policy gets an event only if it is stalled.
-func (r *Controller) announce(old, stored *v1alpha1.KickPolicy) {
-	before := meta.FindStatusCondition(old.Status.Conditions, v1alpha1.ConditionReady)
-	after := meta.FindStatusCondition(stored.Status.Conditions, v1alpha1.ConditionReady)
-	stalled := meta.IsStatusConditionTrue(stored.Status.Conditions, v1alpha1.ConditionStalled)
+func (r *Controller) announce(old, stored v1alpha1.Policy) {
+	before := meta.FindStatusCondition(old.State().Conditions, v1alpha1.ConditionReady)
+	after := meta.FindStatusCondition(stored.State().Conditions, v1alpha1.ConditionReady)
+	stalled := meta.IsStatusConditionTrue(stored.State().Conditions, v1alpha1.ConditionStalled)
 	if before == nil && stalled || before != nil && before.Reason != after.Reason {
 		r.Events.PolicyMoved(stored, after.Reason, after.Message, stalled)
 	}
@@ -81,7 +84,7 @@ func (r *Controller) announce(old, stored *v1alpha1.KickPolicy) {
 
 // conditions derives Ready, Reconciling and Stalled from the faults and the spec.
 func (r *Controller) conditions(
-	ctx context.Context, status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, parsed policy.Policy, faults field.ErrorList,
+	ctx context.Context, status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, parsed policy.Policy, faults field.ErrorList,
 ) {
 	ready, stalled := metav1.ConditionTrue, metav1.ConditionFalse
 	reason, message := v1alpha1.ReasonSucceeded, "the policy is in force"
@@ -89,7 +92,7 @@ func (r *Controller) conditions(
 		message += ", and " + freeze
 	}
 	switch {
-	case present.Namespace == r.Scopes.Reserved:
+	case present.GetNamespace() == r.Scopes.Reserved:
 		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
 		reason, message = v1alpha1.ReasonReservedNamespace, "KICK does not manage its own namespace; move the policy to another one"
 	case len(faults) > 0:
@@ -98,19 +101,19 @@ func (r *Controller) conditions(
 		if parsed.SelectorsValid {
 			reason = v1alpha1.ReasonScheduleInvalid
 		}
-	case !present.Spec.Suspend && !present.Spec.DryRun && parsed.Schedule.NextOpening(r.Now()).Never:
+	case !parsed.Suspended && !parsed.DryRun && parsed.Schedule.NextOpening(r.Now()).Never:
 		reason = v1alpha1.ReasonNeverOpens
 		message = "the policy is in force, and its schedule does not open within the next 366 days: " +
 			"restarts wait until spec.schedule is changed"
-	case present.Spec.DryRun && !present.Spec.Suspend:
+	case parsed.DryRun && !parsed.Suspended:
 		message = "the policy is in force as a dry run: it restarts nothing"
-	case present.Spec.Suspend:
+	case parsed.Suspended:
 		reason, message = v1alpha1.ReasonSuspended, "changes are observed, restarts wait until spec.suspend is false"
 	case r.lacksProvider(ctx, parsed):
 		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
 		reason, message = v1alpha1.ReasonProviderUnavailable, gitops.NotInstalled(parsed.Provider)
 	}
-	status.ObservedGeneration = present.Generation
+	status.ObservedGeneration = present.GetGeneration()
 	for _, condition := range []metav1.Condition{
 		{Type: v1alpha1.ConditionReady, Status: ready},
 		{Type: v1alpha1.ConditionReconciling, Status: metav1.ConditionFalse},
@@ -121,8 +124,8 @@ func (r *Controller) conditions(
 	}
 }
 
-func (r *Controller) set(status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, condition metav1.Condition) {
-	condition.ObservedGeneration = present.Generation
+func (r *Controller) set(status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, condition metav1.Condition) {
+	condition.ObservedGeneration = present.GetGeneration()
 	condition.LastTransitionTime = metav1.NewTime(r.Now().Truncate(time.Second))
 	meta.SetStatusCondition(&status.Conditions, condition)
 }
@@ -155,10 +158,10 @@ func (r *Controller) setOpenings(status *v1alpha1.KickPolicyStatus, parsed polic
 // count samples how many workloads and sources the policy covers: at once for a new generation, and otherwise no more
 // often than once in a samplePeriod. A selector that missed is cleared at once, because somebody is mending labels and watches.
 func (r *Controller) count(
-	ctx context.Context, status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, parsed policy.Policy,
+	ctx context.Context, status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, parsed policy.Policy,
 ) (ctrl.Result, error) {
 	name := client.ObjectKeyFromObject(present)
-	fresh := present.Status.ObservedGeneration == present.Generation
+	fresh := present.State().ObservedGeneration == present.GetGeneration()
 	wait := r.sampled[name].Add(samplePeriod).Sub(r.Now())
 	early := fresh && wait > 0
 	if early && matchReason(status) == v1alpha1.ReasonMatched {

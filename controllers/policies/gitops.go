@@ -2,10 +2,10 @@ package policies
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -36,17 +36,14 @@ func (r *Controller) WakeGitOpsPolicies(ctx context.Context) {
 }
 
 func (r *Controller) providersByPolicy(ctx context.Context) (map[types.NamespacedName]v1alpha1.GitOpsProvider, error) {
-	var list v1alpha1.KickPolicyList
-	if err := r.Client.List(ctx, &list); err != nil {
-		return nil, fmt.Errorf("list the policies: %w", err)
-	}
+	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
 	providers := map[types.NamespacedName]v1alpha1.GitOpsProvider{}
-	for _, p := range list.Items {
-		if parsed, _ := policy.Parse(&p); parsed.Provider != v1alpha1.ProviderNone && p.Namespace != r.Scopes.Reserved {
-			providers[client.ObjectKeyFromObject(&p)] = parsed.Provider
+	for _, p := range stored {
+		if parsed, _ := policy.Parse(p); parsed.Provider != v1alpha1.ProviderNone && p.GetNamespace() != r.Scopes.Reserved {
+			providers[client.ObjectKeyFromObject(p)] = parsed.Provider
 		}
 	}
-	return providers, nil
+	return providers, err
 }
 
 // lacksProvider reports whether a policy names a tool that is not installed. None of its restarts can run then.

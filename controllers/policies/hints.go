@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/selection"
 )
 
-func (r *Controller) setMatch(status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, found selection.Finding) {
+func (r *Controller) setMatch(status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, found selection.Finding) {
 	condition := metav1.Condition{
 		Type: v1alpha1.ConditionSelectorsMatch, Status: metav1.ConditionFalse, Reason: found.Reason, Message: found.Message,
 	}
@@ -41,7 +41,7 @@ func showMiss(status *v1alpha1.KickPolicyStatus) {
 }
 
 // setCurrent points out the windows with dates that are over.
-func (r *Controller) setCurrent(status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, s schedule.Schedule) {
+func (r *Controller) setCurrent(status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, s schedule.Schedule) {
 	if !slices.ContainsFunc(s.Windows(), func(w schedule.Window) bool { return w.Dates() != "" }) {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionScheduleCurrent)
 		return

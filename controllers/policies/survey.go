@@ -25,18 +25,24 @@ type survey struct {
 	match  selection.Finding
 }
 
-func (r *Controller) survey(ctx context.Context, present *v1alpha1.KickPolicy, parsed policy.Policy) (survey, error) {
+func (r *Controller) survey(ctx context.Context, present v1alpha1.Policy, parsed policy.Policy) (survey, error) {
 	switch {
-	case present.Namespace == r.Scopes.Reserved:
+	case present.GetNamespace() == r.Scopes.Reserved:
 		return survey{match: selection.Finding{Reason: v1alpha1.ReasonReservedNamespace, Message: "no policy selects anything here"}}, nil
 	case !parsed.SelectorsValid:
 		return survey{match: selection.Finding{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector does not parse"}}, nil
 	}
 	t := tally{shared: map[string]int{}, consumed: map[source.Key]labels.Set{}}
-	if err := r.add(ctx, &t, present.Namespace, parsed); err != nil {
-		return survey{}, err
+	namespaces, err := r.Scopes.NamespacesOf(ctx, present)
+	if len(namespaces) == 0 {
+		return survey{match: selection.NoNamespace}, err
 	}
-	discovery := &present.Spec.Discovery
+	for _, namespace := range namespaces {
+		if err := r.add(ctx, &t, namespace, parsed); err != nil {
+			return survey{}, err
+		}
+	}
+	discovery := &present.Terms().Discovery
 	found := survey{workloads: t.selected, shared: t.shared, match: selection.OfWorkloads(&discovery.WorkloadSelector, t.candidates)}
 	if finding, misses := selection.OfSources(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
 		found.match = finding
@@ -70,7 +76,7 @@ func (r *Controller) add(ctx context.Context, t *tally, namespace string, parsed
 	}
 	for _, w := range list {
 		t.candidates = append(t.candidates, w.Candidate())
-		if !parsed.SelectsWorkload(w.Labels()) {
+		if !parsed.Reaches(w.Labels(), policies) {
 			continue
 		}
 		t.selected++
@@ -105,7 +111,7 @@ func (r *Controller) addSources(ctx context.Context, t *tally, w *workload.Workl
 const maxShared = 8
 
 // setExclusive names the other policies that share workloads with this policy. An overlap is not a fault.
-func (r *Controller) setExclusive(status *v1alpha1.KickPolicyStatus, present *v1alpha1.KickPolicy, shared map[string]int) {
+func (r *Controller) setExclusive(status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, shared map[string]int) {
 	condition := metav1.Condition{
 		Type: v1alpha1.ConditionScopeExclusive, Status: metav1.ConditionTrue,
 		Reason: v1alpha1.ReasonNoOverlap, Message: "no other policy selects a workload of this one",

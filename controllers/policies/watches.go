@@ -9,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
@@ -22,24 +23,26 @@ func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
 		Name: "kickpolicy", Reconciler: queue.RetryRaces(r.reconcile), Waker: &r.Waker,
 		LogValues: func(name types.NamespacedName) []any { return []any{"policy", name.String()} },
 		Watches: slices.Concat(
-			rule{Keys: r.withSiblings, Matters: queue.Respecified}.On(&v1alpha1.KickPolicy{}),
-			rule{Keys: r.inNamespaceOf, Matters: queue.Respecified, SkipInitial: true}.On(counted...),
+			rule{Keys: r.withSiblings, Matters: queue.Respecified}.On(r.Scopes.PolicyObjects()...),
+			rule{Keys: r.inReachOf, Matters: queue.Respecified, SkipInitial: true}.On(counted...),
 		),
 	}
 }
 
-// withSiblings names a policy and the policies that may share workloads with it.
+// withSiblings names the policies whose status may depend on a policy or a namespace.
 func (r *Controller) withSiblings(ctx context.Context, object client.Object) ([]types.NamespacedName, error) {
-	names, err := r.inNamespaceOf(ctx, object)
-	return append(names, client.ObjectKeyFromObject(object)), err
+	names, err := r.inReachOf(ctx, object)
+	if _, is := object.(v1alpha1.Policy); is { // A deleted policy is no longer listed.
+		names = append(names, client.ObjectKeyFromObject(object))
+	}
+	return names, err
 }
 
-func (r *Controller) inNamespaceOf(ctx context.Context, object client.Object) ([]types.NamespacedName, error) {
-	var list v1alpha1.KickPolicyList
-	err := r.Client.List(ctx, &list, client.InNamespace(object.GetNamespace()))
-	names := make([]types.NamespacedName, len(list.Items))
-	for i := range list.Items {
-		names[i] = client.ObjectKeyFromObject(&list.Items[i])
+func (r *Controller) inReachOf(ctx context.Context, object client.Object) ([]types.NamespacedName, error) {
+	stored, err := r.Scopes.Stored(ctx, facts.Reach(object))
+	names := make([]types.NamespacedName, len(stored))
+	for i, p := range stored {
+		names[i] = client.ObjectKeyFromObject(p)
 	}
 	return names, err
 }

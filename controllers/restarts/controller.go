@@ -65,6 +65,7 @@ type Controller struct {
 	workloads *workload.Client
 	memory    memory
 	slots     *slots
+	followers followers
 	// creating saves a refused write when two sources of a workload change together.
 	creating keymutex.KeyMutex
 }
@@ -90,6 +91,8 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	if err := c.slots.load(ctx, c.Gatherer.Scopes); err != nil {
 		return ctrl.Result{}, err
 	}
+	awaited := c.followers.leave(key)
+	defer func() { c.WakeAfter(followPause, c.followers.after(key, awaited)...) }()
 	target, err := c.workloads.Cached(ctx, key)
 	if err != nil {
 		return ctrl.Result{}, err
@@ -166,7 +169,10 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 		return p.stamp(ctx, step)
 	}
 	// The slot is passed on only after the end of the restart is stored. The requests then never show more restarts than permitted.
-	p.slots.settle(key, p.gathering.Facts.Scope, &step.Status)
+	p.slots.settle(key, step.Claim, &step.Status)
+	if len(step.Awaited) > 0 {
+		p.followers.follow(key, step.Awaited)
+	}
 	switch again := max(step.RecheckAt.Sub(now), time.Millisecond); {
 	case step.RecheckAt.IsZero():
 		return ctrl.Result{}, nil
@@ -197,7 +203,10 @@ func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step 
 			}
 			return step, now, nil
 		case request.NeedRoom:
-			g.Facts.Room = request.Room{Asked: true, Full: p.slots.take(g.Workload.Key, g.Facts.Scope)}
+			g.Facts.Room = request.Room{Asked: true, Full: p.slots.take(g.Workload.Key, step.Claim)}
+		case request.NeedPeers:
+			p.followers.follow(g.Workload.Key, nil)
+			err = g.AskPeers(ctx, p.latest)
 		default:
 			err = g.Supply(ctx, step.Need)
 		}
@@ -215,6 +224,7 @@ func (p *pass) store(ctx context.Context, present *v1alpha1.KickRequest, step re
 	stored, err := p.saveStatus(ctx, present, step.Status)
 	if err == nil && changed {
 		p.announce(ctx, present, stored, now)
+		p.warn(present, stored, step)
 	}
 	return err
 }

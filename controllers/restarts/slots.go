@@ -12,12 +12,11 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// slots counts restarting workloads against the limits of the cluster and of the policies. A free slot goes to the namespace that
-// holds the fewest, and there to the workload that has waited longest.
+// slots counts restarting workloads against the limits of the cluster, of the policies and of the budgets. A free slot goes to an urgent
+// restart, otherwise to the namespace that holds the fewest, and there to the workload that has waited longest.
 type slots struct {
 	// limit for the whole cluster, zero for none.
 	limit int
@@ -25,18 +24,18 @@ type slots struct {
 
 	mu      sync.Mutex
 	loaded  bool
-	held    map[workload.Key]policy.Scope
+	held    map[workload.Key]gate.Claim
 	waiting []waiter
 }
 
 // waiter is a workload that would restart if there were room.
 type waiter struct {
 	key   workload.Key
-	scope policy.Scope
+	claim gate.Claim
 }
 
 func newSlots(limit int, wake func(...workload.Key)) *slots {
-	return &slots{limit: limit, wake: wake, held: map[workload.Key]policy.Scope{}}
+	return &slots{limit: limit, wake: wake, held: map[workload.Key]gate.Claim{}}
 }
 
 // load counts, once, the restarts that were under way when this replica came to lead.
@@ -62,7 +61,7 @@ func (s *slots) load(ctx context.Context, scopes *facts.Scopes) error {
 		if target == nil {
 			continue
 		}
-		if s.held[key], err = scopes.Of(ctx, target); err != nil {
+		if s.held[key], err = scopes.ClaimOf(ctx, target); err != nil {
 			return err
 		}
 	}
@@ -72,99 +71,123 @@ func (s *slots) load(ctx context.Context, scopes *facts.Scopes) error {
 
 // take gives a workload a slot and returns the empty string, or says which limit is reached and remembers that the
 // workload waits.
-func (s *slots) take(key workload.Key, scope policy.Scope) string {
+func (s *slots) take(key workload.Key, claim gate.Claim) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, held := s.held[key]; held {
-		s.hold(key, scope)
+	before, held := s.held[key]
+	if held && before.Equal(claim) {
 		return ""
 	}
-	before := scope
-	if i := s.position(key); i >= 0 {
-		before, s.waiting[i].scope = s.waiting[i].scope, scope
+	changed := held
+	if held { // It restarts once more under other limits, and is first in line for them.
+		delete(s.held, key)
+		s.waiting = slices.Insert(s.waiting, 0, waiter{key, claim})
 	} else {
-		s.waiting = append(s.waiting, waiter{key, scope})
+		changed = s.enqueue(key, claim)
 	}
-	defer s.leave(before, scope)
-	if slices.Contains(s.next(), key) {
-		s.waiting = slices.DeleteFunc(s.waiting, func(w waiter) bool { return w.key == key })
-		s.held[key] = scope
-		return ""
+	chosen, use := s.next()
+	granted := slices.Contains(chosen, key)
+	if changed {
+		s.wake(slices.DeleteFunc(chosen, func(other workload.Key) bool { return other == key })...)
 	}
-	return s.usage().Full(key.Namespace, scope, s.limit)
+	if !granted {
+		return use.Full(claim, s.limit)
+	}
+	s.dequeue(key)
+	s.held[key] = claim
+	return ""
 }
 
-// hold counts a workload against the policies of its scope. The caller holds the lock.
-func (s *slots) hold(key workload.Key, scope policy.Scope) {
-	before := s.held[key]
-	s.held[key] = scope
-	s.leave(before, scope)
+// reserve puts a workload in line before its pass, which confirms or ends the reservation.
+func (s *slots) reserve(key workload.Key, claim gate.Claim) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, held := s.held[key]; !held && s.position(key) < 0 {
+		s.enqueue(key, claim)
+	}
 }
 
-// leave passes on the room that a workload frees when it drops out of a policy. The caller holds the lock.
-func (s *slots) leave(before, after policy.Scope) {
-	if slices.ContainsFunc(before.Names(), func(name string) bool { return !slices.Contains(after.Names(), name) }) {
-		s.wake(s.next()...)
+// enqueue keeps a workload in line, and reports whether it waited with another claim before. The caller holds the lock.
+func (s *slots) enqueue(key workload.Key, claim gate.Claim) (changed bool) {
+	i := s.position(key)
+	if i < 0 {
+		s.waiting = append(s.waiting, waiter{key, claim})
+		return false
 	}
+	changed, s.waiting[i].claim = !s.waiting[i].claim.Equal(claim), claim
+	return changed
+}
+
+// dequeue takes a workload out of the line, and reports whether it was there. The caller holds the lock.
+func (s *slots) dequeue(key workload.Key) bool {
+	i := s.position(key)
+	if i >= 0 {
+		s.waiting = slices.Delete(s.waiting, i, i+1)
+	}
+	return i >= 0
 }
 
 // settle follows a stored status. A workload keeps its slot while it restarts, and its place in the line while it waits for a slot.
-func (s *slots) settle(key workload.Key, scope policy.Scope, status *v1alpha1.KickRequestStatus) {
-	waits := status.Gate != nil && status.Gate.Reason == v1alpha1.ReasonConcurrencyLimit
+// An urgent restart is in line during its quiet period already, which ends for all consumers of a source at the same time.
+func (s *slots) settle(key workload.Key, claim gate.Claim, status *v1alpha1.KickRequestStatus) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, held := s.held[key]
-	queued := s.position(key)
-	switch {
-	case request.Restarting(status):
-		s.hold(key, scope)
-	case held:
-		delete(s.held, key)
+	before, freed := s.held[key]
+	delete(s.held, key)
+	if request.Restarting(status) {
+		s.held[key], freed = claim, freed && !before.Equal(claim)
 	}
-	if queued >= 0 && !waits {
-		s.waiting = slices.Delete(s.waiting, queued, queued+1)
+	switch reason := status.Ready().Reason; {
+	case reason == v1alpha1.ReasonQuietPeriod && claim.Urgent:
+		freed = s.enqueue(key, claim) || freed
+	case reason != v1alpha1.ReasonConcurrencyLimit:
+		freed = s.dequeue(key) || freed
 	}
-	if (held && !request.Restarting(status)) || (queued >= 0 && !waits) {
-		s.wake(s.next()...)
+	if freed {
+		chosen, _ := s.next()
+		s.wake(chosen...)
 	}
 }
 
 // release frees a workload's slot and its place in the line.
 func (s *slots) release(key workload.Key) {
-	s.settle(key, policy.Scope{}, &v1alpha1.KickRequestStatus{})
+	s.settle(key, gate.Claim{}, &v1alpha1.KickRequestStatus{})
 }
 
 func (s *slots) position(key workload.Key) int {
 	return slices.IndexFunc(s.waiting, func(w waiter) bool { return w.key == key })
 }
 
-// next lists the waiting workloads that may have a slot now. The caller holds the lock.
-func (s *slots) next() []workload.Key {
-	queues := map[string][]waiter{}
-	for _, w := range s.waiting {
-		queues[w.key.Namespace] = append(queues[w.key.Namespace], w)
-	}
-	var chosen []workload.Key
-	use := s.usage()
-	for len(queues) > 0 && (s.limit == 0 || use.Total() < s.limit) {
-		namespace := fairest(use, queues)
-		first := queues[namespace][0]
-		if queues[namespace] = queues[namespace][1:]; len(queues[namespace]) == 0 {
-			delete(queues, namespace)
+// next lists the waiting workloads that may have a slot now, and the usage once they have it. The caller holds the lock.
+func (s *slots) next() (chosen []workload.Key, use *gate.Usage) {
+	use = s.usage()
+	for _, urgent := range []bool{true, false} {
+		queues := map[string][]waiter{}
+		for _, w := range s.waiting {
+			if w.claim.Urgent == urgent {
+				queues[w.key.Namespace] = append(queues[w.key.Namespace], w)
+			}
 		}
-		if use.Reached(namespace, first.scope) == "" {
-			use.Add(namespace, first.scope)
-			chosen = append(chosen, first.key)
+		for len(queues) > 0 && (s.limit == 0 || use.Total() < s.limit) {
+			namespace := fairest(use, queues)
+			first := queues[namespace][0]
+			if queues[namespace] = queues[namespace][1:]; len(queues[namespace]) == 0 {
+				delete(queues, namespace)
+			}
+			if use.Reached(first.claim) == "" {
+				use.Add(first.claim)
+				chosen = append(chosen, first.key)
+			}
 		}
 	}
-	return chosen
+	return chosen, use
 }
 
 // usage counts the slots that are held. The caller holds the lock.
 func (s *slots) usage() *gate.Usage {
 	use := &gate.Usage{}
-	for key, scope := range s.held {
-		use.Add(key.Namespace, scope)
+	for _, claim := range s.held {
+		use.Add(claim)
 	}
 	return use
 }
@@ -174,4 +197,18 @@ func fairest(use *gate.Usage, queues map[string][]waiter) string {
 	return slices.MinFunc(slices.Collect(maps.Keys(queues)), func(a, b string) int {
 		return cmp.Or(cmp.Compare(use.Of(a), use.Of(b)), cmp.Compare(a, b))
 	})
+}
+
+// ReserveForDegraded puts the consumers of a change in line that have lost Pods. Judging them takes longer, and healthy consumers
+// would take the slots meanwhile. The caller has to wake the returned workloads.
+func (c *Controller) ReserveForDegraded(consumers []facts.Consumer) (reserved []workload.Key) {
+	for _, consumer := range consumers {
+		if key := consumer.Workload.Key; consumer.Workload.Rollout().Degraded() {
+			claim := gate.ClaimOf(key.Namespace, consumer.Scope, nil, false)
+			claim.Urgent = true
+			c.slots.reserve(key, claim)
+			reserved = append(reserved, key)
+		}
+	}
+	return reserved
 }

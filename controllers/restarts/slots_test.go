@@ -10,6 +10,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -17,8 +18,8 @@ func deploymentKey(namespace string, n int) workload.Key {
 	return workload.Key{Namespace: namespace, Kind: v1alpha1.Deployment, Name: fmt.Sprint(n)}
 }
 
-func capped(limit int) policy.Scope {
-	return policy.Scope{Policies: []policy.Policy{{Name: "web", MaxConcurrent: limit}}}
+func capped(limit int) gate.Claim {
+	return gate.ClaimOf("shop", policy.Scope{Policies: []policy.Policy{{Name: "web", MaxConcurrent: limit}}}, nil, false)
 }
 
 func statusWith(phase v1alpha1.Phase, reason string) *v1alpha1.KickRequestStatus {
@@ -33,9 +34,9 @@ func TestSlotsAreHandedOutFairlyAcrossNamespaces(t *testing.T) {
 	rolling, done := statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut), statusWith(v1alpha1.PhaseSucceeded, "")
 	var order []workload.Key
 	take := func(key workload.Key) {
-		if s.take(key, capped(0)) == "" {
+		if s.take(key, gate.Claim{Namespace: key.Namespace}) == "" {
 			order = append(order, key)
-			s.settle(key, capped(0), rolling)
+			s.settle(key, gate.Claim{Namespace: key.Namespace}, rolling)
 		}
 	}
 	// A namespace asks for ten restarts before another asks for two.
@@ -137,7 +138,7 @@ func TestAWaiterThatLeavesAPolicyMakesRoomUnderIt(t *testing.T) {
 	for n := range 3 {
 		s.take(deploymentKey("shop", n), capped(1))
 	}
-	other := policy.Scope{Policies: []policy.Policy{{Name: "other"}}}
+	other := gate.Claim{Namespace: "shop"}
 	s.settle(deploymentKey("shop", 0), other, statusWith(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut))
 	woken = nil
 	if full := s.take(deploymentKey("shop", 1), other); full != "" {
@@ -145,5 +146,24 @@ func TestAWaiterThatLeavesAPolicyMakesRoomUnderIt(t *testing.T) {
 	}
 	if diff := cmp.Diff([]workload.Key{deploymentKey("shop", 2)}, woken); diff != "" {
 		t.Errorf("woken (-want +got):\n%s", diff)
+	}
+}
+
+func TestAnUrgentRestartKeepsASlotThroughItsQuietPeriod(t *testing.T) {
+	s, healthy, failing, urgent := newSlots(0, func(...workload.Key) {}), deploymentKey("shop", 0), deploymentKey("shop", 1), capped(1)
+	urgent.Urgent = true
+	s.settle(failing, urgent, statusWith(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod))
+	if s.take(healthy, capped(1)) == "" || s.take(failing, urgent) != "" {
+		t.Error("the slot went to the healthy workload")
+	}
+}
+
+func TestTheLimitOfAClusterPolicySpansNamespaces(t *testing.T) {
+	for _, cluster := range []bool{false, true} {
+		s, scope := newSlots(0, func(...workload.Key) {}), policy.Scope{Policies: []policy.Policy{{Name: "p", MaxConcurrent: 1, Cluster: cluster}}}
+		s.take(deploymentKey("shop", 0), gate.ClaimOf("shop", scope, nil, false))
+		if full := s.take(deploymentKey("bank", 0), gate.ClaimOf("bank", scope, nil, false)); (full != "") != cluster {
+			t.Errorf("cluster policy: %v, and the second namespace hears %q", cluster, full)
+		}
 	}
 }

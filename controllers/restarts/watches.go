@@ -11,8 +11,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/disruption"
 )
 
 type rule = queue.Rule[workload.Key]
@@ -24,7 +26,7 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 	watches := slices.Concat(
 		rule{Keys: itself, Matters: queue.Written, Updates: unhurried, Seen: c.sawWorkload}.On(workload.Objects()...),
 		rule{Keys: targetOf, Matters: requestMatters, Seen: c.sawRequest}.On(&v1alpha1.KickRequest{}),
-		rule{Keys: c.inNamespaceOf, Matters: queue.Respecified}.On(&v1alpha1.KickPolicy{}),
+		rule{Keys: c.inReachOf, Matters: queue.Respecified}.On(c.Gatherer.Scopes.PolicyObjects()...),
 	)
 	for _, kind := range source.Kinds() { // Policies select sources by their labels.
 		consumers := func(ctx context.Context, object client.Object) ([]workload.Key, error) {
@@ -47,8 +49,8 @@ func targetOf(_ context.Context, object client.Object) ([]workload.Key, error) {
 	return []workload.Key{keyOf(object.(*v1alpha1.KickRequest))}, nil
 }
 
-func (c *Controller) inNamespaceOf(ctx context.Context, object client.Object) ([]workload.Key, error) {
-	return keysOf(c.workloads.InNamespace(ctx, object.GetNamespace()))
+func (c *Controller) inReachOf(ctx context.Context, object client.Object) ([]workload.Key, error) {
+	return keysOf(c.workloads.InNamespace(ctx, facts.Reach(object)))
 }
 
 func keysOf(workloads []*workload.Workload, err error) ([]workload.Key, error) {
@@ -96,4 +98,17 @@ func (c *Controller) WakeConsumers(ctx context.Context, key source.Key) {
 		ctrl.LoggerFrom(ctx).Error(err, "find the consumers of a source", "source", key.String())
 	}
 	c.Wake(keys...)
+}
+
+// WakeUnder queues every workload whose Pods a budget selects.
+func (c *Controller) WakeUnder(namespace string, budget disruption.Budget) {
+	workloads, err := c.workloads.InNamespace(context.Background(), namespace)
+	if err != nil {
+		ctrl.Log.Error(err, "find the workloads under a PodDisruptionBudget", "namespace", namespace, "budget", budget.Name)
+	}
+	for _, w := range workloads {
+		if budget.Selector.Matches(w.PodLabels()) {
+			c.Wake(w.Key)
+		}
+	}
 }

@@ -17,6 +17,9 @@ const (
 
 // clusterScoped are the resources of the markers that no Role can grant. With watchNamespaces KICK does without them.
 var clusterScoped = map[string]bool{
+	"clusterkickpolicies":             true,
+	"clusterkickpolicies/status":      true,
+	"namespaces":                      true,
 	"subjectaccessreviews":            true,
 	"nodes":                           true,
 	"tokenreviews":                    true,

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -31,7 +33,7 @@ func newCalendar(c *connection) *cobra.Command {
 		Short: "Show when a policy is open",
 		Long:  "Shows when the schedule of a policy is open over the next days: as text, as an SVG drawing or as a page of one file.",
 		Example: "  kubectl kick calendar web -n shop\n  kubectl kick calendar web --days 31 -o html > web.html\n" +
-			"  kubectl kick calendar -f policy.yaml",
+			"  kubectl kick calendar clusterkickpolicy/freeze\n  kubectl kick calendar -f policy.yaml",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, arguments []string) error {
 			if days < 1 || days > maxDays {
@@ -62,7 +64,7 @@ func newCalendar(c *connection) *cobra.Command {
 }
 
 // policyToDraw reads a policy and the time from the cluster. With files it needs no cluster, and no name if they hold one policy.
-func (c *connection) policyToDraw(ctx context.Context, files *policyFiles, name string) (*v1alpha1.KickPolicy, time.Time, error) {
+func (c *connection) policyToDraw(ctx context.Context, files *policyFiles, name string) (v1alpha1.Policy, time.Time, error) {
 	if len(files.names) > 0 {
 		policies, err := files.read(ctx, c.streams.In)
 		if err != nil {
@@ -78,21 +80,35 @@ func (c *connection) policyToDraw(ctx context.Context, files *policyFiles, name 
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	of := &v1alpha1.KickPolicy{}
-	if err := s.client.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, of); err != nil {
-		return nil, time.Time{}, fmt.Errorf("get the policy %s of namespace %s: %w", name, s.namespace, err)
+	of, err := s.storedPolicy(ctx, name)
+	return of, s.now(), err
+}
+
+// storedPolicy reads a policy by KIND/NAME or by its name. Of two policies with that name it takes the one in the namespace.
+func (s *session) storedPolicy(ctx context.Context, typed string) (v1alpha1.Policy, error) {
+	kind, name := path.Split(strings.ToLower(typed))
+	own, cluster := &v1alpha1.KickPolicy{}, &v1alpha1.ClusterKickPolicy{}
+	if kind == "ckp/" || strings.HasPrefix(kind, "clusterkickpolic") {
+		return cluster, s.client.Get(ctx, types.NamespacedName{Name: name}, cluster)
 	}
-	return of, s.now(), nil
+	switch err := s.client.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, own); {
+	case err == nil:
+		return own, nil
+	case kind == "" && apierrors.IsNotFound(err) && s.client.Get(ctx, types.NamespacedName{Name: name}, cluster) == nil:
+		return cluster, nil
+	default:
+		return nil, fmt.Errorf("get the policy %s of namespace %s: %w", name, s.namespace, err)
+	}
 }
 
 // pickPolicy finds the one policy with a namespace and a name. An empty namespace or name fits any.
-func pickPolicy(policies []*v1alpha1.KickPolicy, namespace, name string) (*v1alpha1.KickPolicy, error) {
+func pickPolicy(policies []v1alpha1.Policy, namespace, name string) (v1alpha1.Policy, error) {
 	var choices []string
 	for _, p := range policies {
-		choices = append(choices, strings.TrimSuffix(p.Name+" -n "+p.Namespace, " -n "))
+		choices = append(choices, strings.TrimSuffix(p.GetName()+" -n "+p.GetNamespace(), " -n "))
 	}
-	policies = slices.DeleteFunc(policies, func(p *v1alpha1.KickPolicy) bool {
-		return name != "" && p.Name != name || namespace != "" && p.Namespace != "" && p.Namespace != namespace
+	policies = slices.DeleteFunc(policies, func(p v1alpha1.Policy) bool {
+		return name != "" && p.GetName() != path.Base(name) || namespace != "" && p.GetNamespace() != "" && p.GetNamespace() != namespace
 	})
 	if len(policies) != 1 {
 		return nil, fmt.Errorf("name one of the policies in the files: %s", strings.Join(choices, ", "))

@@ -132,7 +132,11 @@ func (p prompt) workloadNames(ctx context.Context, typed, prefix string) []strin
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(p.before, name) })
 }
 
-var policyChoices, notificationChoices = oneOfKind("KickPolicy"), oneOfKind("KickNotification")
+var notificationChoices = oneOfKind("KickNotification")
+
+func policyChoices(ctx context.Context, p prompt) []string {
+	return append(oneOfKind(v1alpha1.KindPolicy)(ctx, p), oneOfKind(v1alpha1.KindClusterPolicy)(ctx, p)...)
+}
 
 // oneOfKind completes a single name of one of KICK's kinds.
 func oneOfKind(kind string) choices {

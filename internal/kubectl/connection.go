@@ -102,7 +102,7 @@ func (c *connection) withWorkload(run func(context.Context, *session, workload.K
 }
 
 func (s *session) workloads() *workload.Client {
-	return &workload.Client{Cache: s.client, Live: s.client}
+	return &workload.Client{Cache: s.client, Live: s.client, Unindexed: true}
 }
 
 // workload reads a workload that has to exist.

@@ -8,7 +8,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
@@ -32,15 +31,17 @@ type inspector struct {
 	records *ledger.Snapshot
 	owners  *owner.Reader
 	// policies serves the policies. For a preview it includes the policy that is not stored yet.
-	policies client.Reader
+	policies *policyReader
 	// observe makes records of sources that have none, as KICK would at their first sight.
 	observe bool
-	notes   []string
+	// listed holds the requests of all workloads during a preview.
+	listed map[workload.Key]*v1alpha1.KickRequest
+	notes  []string
 }
 
 // inspect returns an inspector for the workloads of a namespace.
 func (s *session) inspect(ctx context.Context, namespace string) (*inspector, error) {
-	i := &inspector{session: s, policies: s.client}
+	i := &inspector{session: s, policies: &policyReader{Reader: s.client}}
 	installed, err := s.installation(ctx)
 	switch {
 	case apierrors.IsForbidden(err):

@@ -11,14 +11,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -72,17 +70,8 @@ func (l *look) input() explain.Input {
 
 // gather reads all facts, including the ones that only explain the decision.
 func (l *look) gather(ctx context.Context) (request.Facts, error) {
-	gatherer := &facts.Gatherer{
-		Scopes: &facts.Scopes{
-			Cache:     l.policies,
-			Workloads: l.workloads(),
-			Sources:   &source.Reader{Cache: l.client, Live: l.client},
-			Records:   l,
-			Reserved:  l.kickNamespace,
-			Unseen:    l.unseen,
-		},
-		Owners: l.owners, Now: l.now,
-	}
+	gatherer := &facts.Gatherer{Scopes: l.scopes(l.installed), Owners: l.owners, Now: l.now}
+	gatherer.Scopes.Cache, gatherer.Scopes.Records, gatherer.Scopes.Unseen = l.policies, l, l.unseen
 	g := gatherer.Begin(l.target)
 	if l.request != nil {
 		g.Facts.RequestGeneration, g.Facts.Manual = l.request.Generation, l.request.Spec.Manual
@@ -91,13 +80,13 @@ func (l *look) gather(ctx context.Context) (request.Facts, error) {
 	if err := l.readSources(ctx, gatherer.Scopes); err != nil {
 		return request.Facts{}, err
 	}
-	if err := g.Refresh(ctx); err != nil {
+	if err := cmp.Or(g.Refresh(ctx), g.AskBudgets(ctx)); err != nil {
 		return request.Facts{}, err
 	}
 	g.Facts.Live, g.Facts.Writes = true, l.target.Writes()
 	g.Facts.Unobserved = g.Facts.Unobserved && l.records != nil // Only the ledger shows whether a source is unobserved.
 	l.askOwners(ctx, g)
-	needs := []request.Need{request.NeedRevision, request.NeedPods}
+	needs := []request.Need{request.NeedRevision, request.NeedPods, request.NeedBudgetPods}
 	if !g.Facts.Evidence.Rollout.Complete {
 		needs = append(needs, request.NeedObstacle, request.NeedStragglers)
 	}
@@ -110,8 +99,13 @@ func (l *look) gather(ctx context.Context) (request.Facts, error) {
 			return request.Facts{}, err
 		}
 	}
-	full, err := l.full(ctx, gatherer.Scopes, g.Facts.Scope)
-	g.Facts.Room = request.Room{Asked: true, Full: full}
+	if g.Facts.Budgets.Forbidden {
+		l.note("PodDisruptionBudgets: you may not list them")
+	}
+	if l.policies.unseen != "" {
+		l.note("%s", l.policies.unseen)
+	}
+	err := l.askOthers(ctx, g)
 	l.noteMissingLedger(g.Facts)
 	return g.Facts, err
 }
@@ -145,49 +139,6 @@ func (l *look) askOwners(ctx context.Context, g *facts.Gathering) {
 			}
 		}
 	}
-}
-
-// full says which limit on concurrent restarts is reached, from what the requests show.
-func (l *look) full(ctx context.Context, scopes *facts.Scopes, scope policy.Scope) (string, error) {
-	var list v1alpha1.KickRequestList
-	err := l.client.List(ctx, &list)
-	if apierrors.IsForbidden(err) {
-		l.note("restarts in other namespaces: you may not list kickrequests there, so only those in this one are counted")
-		err = l.client.List(ctx, &list, client.InNamespace(l.target.Key.Namespace))
-	}
-	if err != nil {
-		return "", fmt.Errorf("count the restarts: %w", err)
-	}
-	usage := &gate.Usage{}
-	for n := range list.Items {
-		other := &list.Items[n]
-		if !request.Restarting(&other.Status) || l.request != nil && other.UID == l.request.UID {
-			continue
-		}
-		of, err := l.scopeOf(ctx, scopes, other)
-		if err != nil {
-			return "", err
-		}
-		usage.Add(other.Namespace, of)
-	}
-	limit := l.installed.maxConcurrent()
-	if usage.Reached(l.target.Key.Namespace, scope) != "" || limit > 0 && usage.Total() >= limit {
-		return usage.Full(l.target.Key.Namespace, scope, limit), nil
-	}
-	return "", nil
-}
-
-// scopeOf returns the scope of another request's workload. It skips other namespaces, which share no policy with the target.
-func (l *look) scopeOf(ctx context.Context, scopes *facts.Scopes, other *v1alpha1.KickRequest) (policy.Scope, error) {
-	if other.Namespace != l.target.Key.Namespace {
-		return policy.Scope{}, nil
-	}
-	target := other.Spec.TargetRef
-	w, err := scopes.Workloads.Read(ctx, workload.Key{Namespace: other.Namespace, Kind: target.Kind, Name: target.Name})
-	if err != nil || w == nil {
-		return policy.Scope{}, err
-	}
-	return scopes.Of(ctx, w)
 }
 
 // Get implements facts.Records. It uses the ledger, or the request if the ledger cannot be read.

@@ -65,6 +65,13 @@ func (s *session) readCluster(ctx context.Context, everywhere bool) (migrate.Clu
 			return cluster, err
 		}
 	}
+	if installed, _ := s.installation(ctx); everywhere && installed.watches(metav1.NamespaceAll) { // KICK may not be installed yet.
+		var existing v1alpha1.ClusterKickPolicyList
+		if err := s.listIfAllowed(ctx, "ClusterKickPolicies that exist", &existing); err != nil {
+			return cluster, err
+		}
+		cluster.Whole, cluster.ClusterPolicies = true, existing.Items
+	}
 	var policies v1alpha1.KickPolicyList
 	err = s.listIfAllowed(ctx, "KickPolicies that exist", &policies, s.in(everywhere))
 	cluster.Policies = policies.Items

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -42,7 +41,7 @@ func (s *session) findOne(ctx context.Context, key workload.Key) (*workload.Work
 	if err != nil {
 		return nil, policy.Scope{}
 	}
-	scope, err := s.scopes().Of(ctx, target)
+	scope, err := s.scopes(nil).Of(ctx, target)
 	if err != nil {
 		return nil, policy.Scope{}
 	}
@@ -55,7 +54,7 @@ func (s *session) namespaceFinder() finder {
 	return func(ctx context.Context, key workload.Key) (*workload.Workload, policy.Scope) {
 		if _, asked := policies[key.Namespace]; !asked {
 			var err error
-			if policies[key.Namespace], err = s.scopes().Policies(ctx, key.Namespace); err != nil {
+			if policies[key.Namespace], err = s.scopes(nil).Policies(ctx, key.Namespace); err != nil {
 				return nil, policy.Scope{}
 			}
 			list, err := s.workloads().InNamespace(ctx, key.Namespace)
@@ -72,10 +71,6 @@ func (s *session) namespaceFinder() finder {
 		}
 		return target, policy.ScopeOf(policies[key.Namespace], target.Labels())
 	}
-}
-
-func (s *session) scopes() *facts.Scopes {
-	return &facts.Scopes{Cache: s.client, Reserved: s.kickNamespace}
 }
 
 // linkOpensAt computes when the blocking link of the gate opens.

@@ -38,12 +38,12 @@ func (f *policyFiles) addFlags(cmd *cobra.Command) {
 }
 
 // read reads and checks every policy of the files. All faults of all of them are reported together.
-func (f *policyFiles) read(ctx context.Context, in io.Reader) ([]*v1alpha1.KickPolicy, error) {
+func (f *policyFiles) read(ctx context.Context, in io.Reader) ([]v1alpha1.Policy, error) {
 	files, err := f.list()
 	if err != nil {
 		return nil, err
 	}
-	var policies []*v1alpha1.KickPolicy
+	var policies []v1alpha1.Policy
 	var faults []error
 	for _, file := range files {
 		objects, err := readObjects(in, file)
@@ -137,7 +137,7 @@ func objectsOf(content any) []*unstructured.Unstructured {
 }
 
 // parsePolicy checks an object of KICK's group as the API server and the webhook would. It returns nil for an object that is no policy.
-func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (*v1alpha1.KickPolicy, error) {
+func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (v1alpha1.Policy, error) {
 	kind, version := object.GetKind(), object.GetAPIVersion()
 	checker, err := shape.Of(kind)
 	switch group, _, _ := strings.Cut(version, "/"); {
@@ -158,15 +158,19 @@ func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (*v1alp
 		}
 		return nil, fmt.Errorf("%s %q has unknown fields:%s", kind, object.GetName(), strings.Join(unknown, ""))
 	}
-	if kind != "KickPolicy" {
+	switch kind {
+	case v1alpha1.KindPolicy:
+		return decodePolicy(object, &v1alpha1.KickPolicy{}, faults)
+	case v1alpha1.KindClusterPolicy:
+		object.SetNamespace("") // The API server drops it too.
+		return decodePolicy(object, &v1alpha1.ClusterKickPolicy{}, faults)
+	default:
 		return nil, invalidObject(object, faults)
 	}
-	return decodePolicy(object, faults)
 }
 
 // decodePolicy adds the faults that the webhook finds to those of the shape. A field that both refuse is named once.
-func decodePolicy(object *unstructured.Unstructured, ofShape field.ErrorList) (*v1alpha1.KickPolicy, error) {
-	parsed := &v1alpha1.KickPolicy{}
+func decodePolicy(object *unstructured.Unstructured, parsed v1alpha1.Policy, ofShape field.ErrorList) (v1alpha1.Policy, error) {
 	encoded, err := json.Marshal(object.Object)
 	if err == nil {
 		err = json.Unmarshal(encoded, parsed) // Unlike the unstructured converter, it names the field in its errors.

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
@@ -31,7 +32,7 @@ func newPreview(c *connection) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "preview -f POLICY.yaml",
 		Short: "Show what a policy would do before it is stored",
-		Long: "Checks KickPolicies as the API server and the webhook would, and shows what they would do: which workloads and\n" +
+		Long: "Checks policies as the API server and the webhook would, and shows what they would do: which workloads and\n" +
 			"sources they would manage, which other policies select those, whose Pods are stale now, and when the schedule\n" +
 			"opens. A malformed policy gets the errors of the webhook, and no cluster is needed for that. Nothing is stored.",
 		Example: "  kubectl kick preview -f policy.yaml\n  kubectl kick preview --offline -R -f manifests/",
@@ -51,7 +52,7 @@ func newPreview(c *connection) *cobra.Command {
 	return cmd
 }
 
-func (c *connection) preview(ctx context.Context, policies []*v1alpha1.KickPolicy, offline bool, as format) error {
+func (c *connection) preview(ctx context.Context, policies []v1alpha1.Policy, offline bool, as format) error {
 	s := &session{connection: c}
 	now := time.Now()
 	if !offline {
@@ -65,15 +66,15 @@ func (c *connection) preview(ctx context.Context, policies []*v1alpha1.KickPolic
 	}
 	var reports []preview.Report
 	for _, p := range policies {
-		report, err := s.previewOf(ctx, p, offline)
+		more, err := s.previewOf(ctx, p, offline)
 		if err != nil {
 			return err
 		}
-		reports = append(reports, report)
+		reports = append(reports, more...)
 	}
 	return write(c.streams.Out, as, reports, func(out io.Writer) error {
 		for i, report := range reports {
-			if i > 0 {
+			if i > 0 && !report.Continued {
 				fmt.Fprintln(out) //nolint:errcheck // the next write returns it
 			}
 			if err := report.WriteText(out, now); err != nil {
@@ -84,55 +85,93 @@ func (c *connection) preview(ctx context.Context, policies []*v1alpha1.KickPolic
 	})
 }
 
-func (s *session) previewOf(ctx context.Context, p *v1alpha1.KickPolicy, offline bool) (preview.Report, error) {
+// previewOf makes a report for each namespace in which a policy would meet workloads, and at least one.
+func (s *session) previewOf(ctx context.Context, p v1alpha1.Policy, offline bool) (reports []preview.Report, err error) {
 	parsed, _ := policy.Parse(p)
-	report := preview.Report{
-		Namespace: p.Namespace, Policy: cmp.Or(p.Name, p.GenerateName), Offline: offline,
-		Force: explain.ForceOf(policy.Scope{Policies: []policy.Policy{parsed}}),
+	if !parsed.Cluster {
+		p.SetNamespace(cmp.Or(p.GetNamespace(), s.namespace, metav1.NamespaceDefault))
+	}
+	whole := preview.Report{
+		Namespace: p.GetNamespace(), Policy: cmp.Or(p.GetName(), p.GetGenerateName()), Offline: offline,
+		Cluster: parsed.Cluster, OnlyRestrains: parsed.OnlyRestrains, Force: explain.ForceOf(policy.Scope{Policies: []policy.Policy{parsed}}),
 	}
 	if offline {
-		report.Schedule = preview.ScheduleOf(parsed.Schedule, time.Now())
-		report.Warnings = webhooks.SpecAdvice(&p.Spec, parsed, time.Now())
-		report.Namespace = cmp.Or(p.Namespace, metav1.NamespaceDefault)
-		return report, nil
+		whole.Schedule, whole.Warnings = preview.ScheduleOf(parsed.Schedule, time.Now()), webhooks.SpecAdvice(p.Terms(), parsed, time.Now())
+		return []preview.Report{whole}, nil
 	}
-	if p.Namespace == "" {
-		p.Namespace, report.Namespace = s.namespace, s.namespace
+	installed, _ := s.installation(ctx) // The inspector notes a failure.
+	scopes := s.scopes(installed)
+	whole.Schedule, whole.Warnings = preview.ScheduleOf(parsed.Schedule, s.now()), webhooks.Advice(ctx, scopes, s.clock, p)
+	var namespaces []string
+	if namespaces, whole.Replaces, err = reachOf(ctx, scopes, p); err != nil {
+		return nil, err
 	}
-	report.Schedule = preview.ScheduleOf(parsed.Schedule, s.now())
-	err := s.previewWorkloads(ctx, p, parsed, &report)
-	return report, err
+	for _, namespace := range namespaces {
+		report := whole
+		report.Namespace, report.Continued = namespace, len(reports) > 0
+		if err := s.previewWorkloads(ctx, p, parsed, &report); err != nil {
+			return nil, err
+		}
+		if !parsed.Cluster || len(report.Workloads)+len(report.Released) > 0 {
+			reports = append(reports, report)
+		}
+	}
+	if len(reports) == 0 {
+		reports = append(reports, whole)
+	}
+	return reports, nil
+}
+
+// reachOf lists the namespaces of a policy, and those of a stored policy that it would replace.
+func reachOf(ctx context.Context, scopes *facts.Scopes, p v1alpha1.Policy) (namespaces []string, replaces bool, err error) {
+	versions, err := scopes.Stored(ctx, p.GetNamespace())
+	if err != nil {
+		return nil, false, err
+	}
+	versions = slices.DeleteFunc(versions, func(old v1alpha1.Policy) bool {
+		return client.ObjectKeyFromObject(old) != client.ObjectKeyFromObject(p)
+	})
+	for _, version := range append(versions, p) {
+		more, err := scopes.NamespacesOf(ctx, version)
+		if err != nil {
+			return nil, false, err
+		}
+		namespaces = merged(namespaces, more)
+	}
+	return namespaces, len(versions) > 0, nil
 }
 
 // previewWorkloads looks at the workloads as if the policy were stored.
-func (s *session) previewWorkloads(ctx context.Context, p *v1alpha1.KickPolicy, parsed policy.Policy, report *preview.Report) error {
-	inspector, err := s.inspect(ctx, p.Namespace)
+func (s *session) previewWorkloads(ctx context.Context, p v1alpha1.Policy, parsed policy.Policy, report *preview.Report) error {
+	inspector, err := s.inspect(ctx, report.Namespace)
 	if err != nil {
 		return err
 	}
-	tried := &previewReader{Reader: s.client, policy: p}
-	inspector.policies, inspector.observe = tried, true
-	report.Warnings = webhooks.Advice(ctx, tried, s.clock, s.kickNamespace, p)
-	stored, err := inspector.stored(ctx, p.Namespace)
+	scopes := s.scopes(inspector.installed)
+	before, err := scopes.Policies(ctx, report.Namespace)
 	if err != nil {
 		return err
 	}
-	workloads, err := s.workloads().InNamespace(ctx, p.Namespace)
+	scopes.Cache, inspector.policies.tried, inspector.observe = inspector.policies, p, true
+	after, err := scopes.Policies(ctx, report.Namespace)
+	if err != nil {
+		return err
+	}
+	workloads, err := s.workloads().InNamespace(ctx, report.Namespace)
 	if err != nil {
 		return err
 	}
 	slices.SortFunc(workloads, func(a, b *workload.Workload) int { return strings.Compare(a.Key.String(), b.Key.String()) })
-	held, err := s.heldClaims(ctx, p.Namespace, workloads)
+	held, err := s.heldClaims(ctx, report.Namespace, workloads)
 	if err != nil {
 		return err
 	}
-	old, replaces := stored[p.Name]
-	report.Replaces = replaces
 	for _, w := range workloads {
-		if replaces && old.SelectsWorkload(w.Labels()) && !parsed.SelectsWorkload(w.Labels()) {
-			report.Released = append(report.Released, shown(w.Key.Kind, w.Key.Name))
-		}
-		if !parsed.SelectsWorkload(w.Labels()) {
+		reaching := reachers(after, w)
+		if !slices.Contains(reaching, parsed.Name) {
+			if slices.Contains(reachers(before, w), parsed.Name) {
+				report.Released = append(report.Released, shown(w.Key.Kind, w.Key.Name))
+			}
 			continue
 		}
 		of, err := inspector.reportOn(ctx, w)
@@ -141,33 +180,19 @@ func (s *session) previewWorkloads(ctx context.Context, p *v1alpha1.KickPolicy, 
 		}
 		report.Workloads = append(report.Workloads, preview.Workload{
 			Name: shown(w.Key.Kind, w.Key.Name), Sources: of.Sources, Verdict: of.Verdict, Decision: of.Decision,
-			Others: others(stored, p.Name, w), Warning: held[w.Key],
+			Others: slices.DeleteFunc(reaching, func(name string) bool { return name == parsed.Name }), Warning: held[w.Key],
 		})
 		report.Unseen = merged(report.Unseen, of.Unseen)
 	}
-	report.Unseen = merged(inspector.notes, report.Unseen)
+	report.Unseen, report.Canaries = merged(inspector.notes, report.Unseen), trialsUnder(after, workloads, report)
 	return nil
 }
 
-// stored are the policies of a namespace, by name.
-func (i *inspector) stored(ctx context.Context, namespace string) (map[string]policy.Policy, error) {
-	var list v1alpha1.KickPolicyList
-	if err := i.client.List(ctx, &list, client.InNamespace(namespace)); err != nil {
-		return nil, fmt.Errorf("list the policies of namespace %s: %w", namespace, err)
-	}
-	policies := map[string]policy.Policy{}
-	for n := range list.Items {
-		policies[list.Items[n].Name], _ = policy.Parse(&list.Items[n])
-	}
-	return policies, nil
-}
-
-// others are the other policies that select a workload.
-func others(stored map[string]policy.Policy, name string, w *workload.Workload) []string {
-	var names []string
-	for other, p := range stored {
-		if other != name && p.SelectsWorkload(w.Labels()) {
-			names = append(names, other)
+// reachers names the policies that manage or restrain a workload.
+func reachers(policies []policy.Policy, w *workload.Workload) (names []string) {
+	for _, p := range policies {
+		if p.Reaches(w.Labels(), policies) {
+			names = append(names, p.Name)
 		}
 	}
 	slices.Sort(names)
@@ -182,26 +207,4 @@ func merged(lists ...[]string) []string {
 		}
 	}
 	return all
-}
-
-// previewReader reads from the cluster as if the previewed policy were stored.
-type previewReader struct {
-	client.Reader
-	policy *v1alpha1.KickPolicy
-}
-
-// List implements client.Reader.
-func (t *previewReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	if err := t.Reader.List(ctx, list, options...); err != nil {
-		return err
-	}
-	policies, ok := list.(*v1alpha1.KickPolicyList)
-	if !ok {
-		return nil
-	}
-	policies.Items = slices.DeleteFunc(policies.Items, func(p v1alpha1.KickPolicy) bool {
-		return p.Namespace == t.policy.Namespace && p.Name == t.policy.Name
-	})
-	policies.Items = append(policies.Items, *t.policy)
-	return nil
 }

@@ -91,7 +91,8 @@ func held(opensAt, message string, now time.Time) string {
 // passable reports whether an override ends a wait.
 func passable(phase v1alpha1.Phase, reason string) bool {
 	switch reason {
-	case v1alpha1.ReasonOutsideSchedule, v1alpha1.ReasonNeverOpens, v1alpha1.ReasonScheduleInvalid, v1alpha1.ReasonConfigurationError:
+	case v1alpha1.ReasonOutsideSchedule, v1alpha1.ReasonNeverOpens, v1alpha1.ReasonScheduleInvalid, v1alpha1.ReasonConfigurationError,
+		v1alpha1.ReasonDisruptionBudget, v1alpha1.ReasonCanaryFailed:
 		return true
 	default:
 		return phase == v1alpha1.PhaseWaitingForOwner || phase == v1alpha1.PhaseWaitingForApplicationSync
@@ -104,5 +105,6 @@ func overrideHint(installed *installation) string {
 	if installed != nil {
 		role = "the role " + installed.deployment.Name + "-override"
 	}
-	return "--override passes closed windows and GitOps checks, and takes " + role + ". --withdraw takes a restart back."
+	return "--override passes closed windows, GitOps checks, budgets and canaries, and takes " + role +
+		". --withdraw takes a restart back."
 }

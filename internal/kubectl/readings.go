@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
-	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
@@ -22,8 +21,8 @@ var errNoAnswer = errors.New("KICK does not answer")
 // readings says how far KICK has read the sources of a workload, and whether KICK runs. It asks KICK if the user may not look.
 func (i *inspector) readings(ctx context.Context, target *workload.Workload) (readings []facts.Reading, runs bool, err error) {
 	if i.records != nil && i.installed != nil {
-		scopes := i.scopes()
-		scopes.Sources, scopes.Records = &source.Reader{Cache: i.client}, i.records
+		scopes := i.scopes(i.installed)
+		scopes.Records = i.records
 		if readings, err = scopes.Readings(ctx, target); !apierrors.IsForbidden(err) {
 			return readings, i.installed.runs(), err
 		}

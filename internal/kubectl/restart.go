@@ -63,7 +63,7 @@ func newRestart(c *connection) *cobra.Command {
 	flags.StringVarP(&options.selector, "selector", "l", "", "Choose the managed workloads with these labels")
 	flags.BoolVar(&options.all, "all", false, "Choose all managed workloads of the namespace")
 	flags.StringVar(&options.reason, "reason", "", "The reason to record with the restart")
-	flags.BoolVar(&options.override, "override", false, "Do not wait for closed windows and GitOps")
+	flags.BoolVar(&options.override, "override", false, "Do not wait for closed windows, GitOps, disruption budgets and canaries")
 	flags.BoolVar(&options.withdraw, "withdraw", false, "Take back restarts by hand that have not begun")
 	flags.BoolVar(&options.wait, "wait", false, "Wait until the restarts are live, and fail if one fails")
 	flags.DurationVar(&options.timeout, "timeout", 0, "With --wait, how long to wait; 0 for as long as it takes")
@@ -76,7 +76,7 @@ func (s *session) restart(ctx context.Context, chosen selection, options restart
 	if err == nil && !installed.watches(s.namespace) {
 		return notWatched(s.namespace)
 	}
-	restarts, failures := s.askAll(ctx, chosen, options)
+	restarts, failures := s.askAll(ctx, installed, chosen, options)
 	if options.wait {
 		var cancel context.CancelFunc
 		ctx, cancel = watchtools.ContextWithOptionalTimeout(ctx, max(options.timeout, 0))
@@ -98,8 +98,10 @@ func (s *session) restart(ctx context.Context, chosen selection, options restart
 }
 
 // askAll asks for the restart of each chosen workload. A failure does not stop the others.
-func (s *session) askAll(ctx context.Context, chosen selection, options restartOptions) (restarts []asked, failures error) {
-	policies, err := s.scopes().Policies(ctx, s.namespace)
+func (s *session) askAll(
+	ctx context.Context, installed *installation, chosen selection, options restartOptions,
+) (restarts []asked, failures error) {
+	policies, err := s.scopes(installed).Policies(ctx, s.namespace)
 	if err != nil {
 		return nil, err
 	}

@@ -66,7 +66,7 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	flags.StringVar(&to.kickNamespace, "kick-namespace", "", "The namespace that KICK is installed in; by default the plugin looks for it")
 	for _, add := range []func(*connection) *cobra.Command{
 		newStatus, newExplain, newWait, newRestart, newPreview, newCalendar, newTimeline, newDoctor, newMigrate, newVersion,
-		newTestNotification, newOptions,
+		newProceed, newTestNotification, newOptions,
 	} {
 		root.AddCommand(add(to))
 	}

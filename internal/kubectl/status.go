@@ -241,6 +241,7 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, opening string, now time.Time
 	if opening != "" {
 		cells[3] = until(opening, now)
 	}
+	cells[3] = withHolder(cells[3], status.Gate)
 	if latest := status.LatestObservedDependencyChange; latest != nil {
 		cells[4] = duration.HumanDuration(now.Sub(latest.Time)) + " ago"
 	}
@@ -251,6 +252,34 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, opening string, now time.Time
 }
 
 func (t *statusTable) flush() error { return t.out.Flush() }
+
+// withHolder adds to the column UNTIL what the reader cannot find among the policies of the namespace: a canary or a cluster policy.
+func withHolder(until string, held *v1alpha1.Gate) string {
+	switch {
+	case held == nil:
+		return until
+	case held.Reason == v1alpha1.ReasonCanaryFailed:
+		return held.Canary + " recovers"
+	case held.Canary != "":
+		return held.Canary + " is restarted"
+	case clusterHolder(held) == "":
+		return until
+	case until == "-":
+		return clusterHolder(held) + " permits"
+	default:
+		return until + ", by " + clusterHolder(held)
+	}
+}
+
+// clusterHolder names the first cluster policy that holds a restart, empty for none.
+func clusterHolder(held *v1alpha1.Gate) string {
+	for _, name := range held.Policies {
+		if strings.HasPrefix(name, v1alpha1.KindClusterPolicy) {
+			return name
+		}
+	}
+	return ""
+}
 
 // until shows an instant, with the time that is left.
 func until(instant string, now time.Time) string {

@@ -20,6 +20,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
@@ -97,6 +98,7 @@ type waiter struct {
 	redirected bool
 	// changes are the awaited changes, nil until KICK has read all versions in written. appeared are those that created their source.
 	changes, appeared freshness.Changes
+	returned          map[deps.Source]*observation.Return
 }
 
 // checkWatched fails if no KICK watches the namespace, because the wait would never end.
@@ -123,7 +125,7 @@ func (s *session) newWaiter(ctx context.Context, key workload.Key) (*waiter, err
 	if err != nil {
 		return nil, err
 	}
-	w := &waiter{inspector: inspector, key: key, began: s.now()}
+	w := &waiter{inspector: inspector, key: key, began: s.now(), returned: map[deps.Source]*observation.Return{}}
 	target, err := s.workload(ctx, key)
 	if err != nil {
 		return nil, err
@@ -219,6 +221,7 @@ func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload) (m
 		if !reading.ChangedAt.IsZero() {
 			changes[reading.Source] = reading.ChangedAt
 		}
+		w.returned[reading.Source] = reading.Returned
 		if reading.Appeared {
 			appeared[reading.Source] = reading.ChangedAt
 		}
@@ -247,7 +250,7 @@ func (w *waiter) judge(look *look) (seen, error) {
 		status = look.request.Status
 	}
 	waitedFor := look.gathered
-	waitedFor.Changes, waitedFor.Appeared, waitedFor.Manual = w.changes, w.appeared, w.manual
+	waitedFor.Changes, waitedFor.Appeared, waitedFor.Returned, waitedFor.Manual = w.changes, w.appeared, w.returned, w.manual
 	judged := request.Explain(status, waitedFor, w.settings(), w.now())
 	maps.DeleteFunc(judged.Open, func(open deps.Source, _ time.Time) bool { // A later manual restart may have replaced the awaited one.
 		return open.Kind == v1alpha1.Manual && look.request != nil && covered(look.request, w.manual)

@@ -33,6 +33,7 @@ var phases = []phase{
 	{name: "idle", run: (*bench).idle},
 	{name: "bytes", optional: true, run: (*bench).bytes},
 	{name: "big-secret", optional: true, run: (*bench).bigSecret},
+	{name: "one-policy", optional: true, run: (*bench).onePolicy},
 	// This phase changes the settings for good.
 	{name: "defaults", run: (*bench).defaults},
 	// These phases stop KICK for good.

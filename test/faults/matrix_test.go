@@ -28,6 +28,8 @@ type scenario struct {
 	settled func(ctx context.Context, namespace string) error
 	// alike: many calls of a run are alike, and of each kind two are taken, the first and one in the middle.
 	alike bool
+	// killsAtWrites: the manager is killed after each of its writes, and no other fault is tried.
+	killsAtWrites bool
 }
 
 // lanes is how many faults are tried at the same time, each in a namespace of its own, when they leave the manager alive.
@@ -130,13 +132,21 @@ func (m *matrix) try(lanes int, suits func(Fault) bool) {
 	}
 	for i, call := range m.calls {
 		for j, fault := range Faults {
-			if suits(fault) && (i+j)%every() == 0 {
+			if suits(fault) && m.samples(i, j) {
 				todo <- func(l *lane) *lane { return m.strike(l, call, fault) }
 			}
 		}
 	}
 	close(todo)
 	all.Wait()
+}
+
+// samples reports whether a call is tried with a fault.
+func (m *matrix) samples(call, fault int) bool {
+	if verb := m.calls[call].Verb; m.of.killsAtWrites {
+		return Faults[fault] == KillAfter && verb != "get" && verb != "list"
+	}
+	return (call+fault)%every() == 0
 }
 
 // every returns the sampling stride: one cell in that many is tried.

@@ -138,6 +138,8 @@ func (w writer) Patch(_ context.Context, object client.Object, patch client.Patc
 		stamped, _ := workloads.Of(patched)
 		target := c.workloads[keyOf(stamped.Key)]
 		c.judge.stamps(w.m, target, stamped.Stamp())
+		c.judge.withinBudget(target)
+		c.judge.behindCanary(target)
 		target.respec(func(s *workloadSpec) { s.id.stamp = stamped.Stamp() })
 		copyInto(object, c.objects[addressOf(object)])
 		if rest := besideStamp(patched); !bytes.Equal(rest, besideStamp(present)) {

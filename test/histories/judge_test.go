@@ -31,6 +31,8 @@ type judge struct {
 	unseen map[version]bool
 	// onRecord holds every stamp that a request has stored.
 	onRecord map[string]bool
+	// canaries holds the first workload to be stamped with each change. It is nil in histories that do not check canaries.
+	canaries map[int64]*workload
 	// tale is what has happened, and failure the first broken promise.
 	tale    []func() string
 	failure string
@@ -85,6 +87,7 @@ const (
 	removedAfter  = "loss: a key removed after another write, unseen"
 	clockLate     = "loss: the clock is late by less than the tolerance"
 	changedBack   = "loss: changed and changed back unseen"
+	emptiedUnseen = "loss: a container started before KICK saw that the Secret was emptied"
 	cameBack      = "loss: an optional source was missing and came back as it was"
 	filesKept     = "loss: a container restarted on files of a source that was deleted and came back as it was"
 	keyMissing    = "loss: the kubelet cannot refresh a volume that lacks a required key"

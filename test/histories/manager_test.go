@@ -91,11 +91,11 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	m.clock.AskWith(func(context.Context) error { return m.send(nil, func() error { return nil }) })
 	m.hearDate()
 	kick := must(controllers.New(controllers.Cluster{
-		Client: writer{m: m}, Live: reader{m}, Recorder: c.judge, Registry: prometheus.NewRegistry(), Owners: flux{m},
+		Client: writer{m: m}, Live: reader{m}, Recorder: c.judge, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c,
 		Clock:   virtualClock{now: func() time.Time { return c.now }}, // A monotonic clock has no skew.
 		Decided: func(d restarts.Decision) { c.judge.decided(m, d) },
 	}, controllers.Options{
-		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, Workers: 1, Clock: m.clock,
+		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: 3 * c.ttl / 2, Workers: 1, Clock: m.clock,
 	}))
 	for at, object := range c.objects {
 		m.cache[at] = slim(object)

@@ -72,6 +72,7 @@ func (j *judge) repeatable(d *decision) {
 
 // wellFormed checks what holds for every status.
 func (j *judge) wellFormed(s *v1alpha1.KickRequestStatus) {
+	j.chronicled(s)
 	trio, all := 0, map[string]metav1.ConditionStatus{}
 	for _, condition := range s.Conditions {
 		all[condition.Type] = condition.Status
@@ -98,6 +99,23 @@ func (j *judge) wellFormed(s *v1alpha1.KickRequestStatus) {
 	}
 	if strings.Contains(string(encoded), contentMark) {
 		j.fail("I7: content of a source in the status: %s", encoded)
+	}
+}
+
+// chronicled checks that the history holds each restart once, with its cause and its end.
+func (j *judge) chronicled(s *v1alpha1.KickRequestStatus) {
+	for i, r := range s.History {
+		switch newer := s.History[max(0, i-1)]; {
+		case r.Result == "" && (i > 0 || s.Phase.Terminal()):
+			j.fail("restart %d of the history has no end", i)
+		case len(r.Sources) == 0 && r.Manual == nil:
+			j.fail("restart %d of the history has no cause", i)
+		case i > 0 && equality.Semantic.DeepEqual([]any{r.StartedAt, r.Sources, r.Manual}, []any{newer.StartedAt, newer.Sources, newer.Manual}):
+			j.fail("restart %d is in the history twice", i)
+		}
+	}
+	if s.Phase == v1alpha1.PhaseSucceeded && (len(s.History) == 0 || s.History[0].Result != v1alpha1.ReasonSucceeded) {
+		j.fail("the history lacks the success of the request")
 	}
 }
 

@@ -131,7 +131,9 @@ func TestEveryChangeIsActedOnInTheEnd(t *testing.T) {
 			s.lead()
 		},
 		"by a removed key, which the server does not date": func(s *scene, _ *manager) {
-			s.c.write(db, map[string]string{})
+			s.c.write(db, map[string]string{"a": contentMark, "b": contentMark})
+			s.c.pass(time.Minute)
+			s.c.write(db, map[string]string{"a": contentMark})
 		},
 		"within a second of another one": func(s *scene, _ *manager) {
 			s.rotate("2")

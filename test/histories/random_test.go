@@ -154,6 +154,7 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 		one := int32(1)
 		p.Restart.MaxConcurrent = &one
 	}
+	p.Restart.Canary = oneOf[int32](t, "canaries", 0, 0, 0, 1, 2)
 	return p
 }
 
@@ -179,6 +180,7 @@ func (m *machine) settle() {
 	m.permit()
 	for i := 0; i < 24 && (i < 2 || m.open() != ""); i++ {
 		c.pass(30 * time.Minute)
+		m.proceed()
 		m.replaceByHand(c.touchedAt.Add(settledAfter))
 	}
 	if open := m.open(); open != "" {

@@ -56,6 +56,8 @@ type cluster struct {
 
 	// denies makes the API server refuse stamps.
 	denies bool
+	// budgeted is true if a PodDisruptionBudget selects all Pods.
+	budgeted bool
 	// countsTerminating is true if the status of a Deployment counts the Pods that shut down.
 	countsTerminating bool
 	// ttl is how long managers keep a request that has ended.
@@ -167,13 +169,13 @@ func (c *cluster) List(ctx context.Context, list client.ObjectList, options ...c
 	if wanted.LabelSelector == nil {
 		return c.objects.List(ctx, list, options...)
 	}
-	for _, w := range c.workloads {
+	for _, w := range c.sortedWorkloads() {
 		if !wanted.LabelSelector.Matches(labels.Set(w.podLabels())) {
 			continue
 		}
 		switch list := list.(type) {
 		case *corev1.PodList:
-			list.Items = w.listPods(wanted.Raw != nil && wanted.Raw.ResourceVersion == "0")
+			list.Items = append(list.Items, w.listPods(wanted.Raw != nil && wanted.Raw.ResourceVersion == "0")...)
 		case *appsv1.ReplicaSetList:
 			list.Items = w.replicaSets()
 		case *appsv1.ControllerRevisionList:

@@ -51,6 +51,8 @@ type comparison struct {
 	// change is the last change of those keys, and date its date on record.
 	change int
 	date   time.Time
+	// gaps are the times on record in which the Secret was empty.
+	gaps []observation.Gap
 }
 
 // compare lists all that the containers of some Pods have read of the sources that a view covers.
@@ -82,7 +84,7 @@ func (c *cluster) lastChange(name deps.Source, v view) (o comparison, known bool
 	case !v.present:
 		upTo = c.contentAt[record.ResourceVersion]
 	}
-	o.date = record.ChangedAt
+	o.date, o.gaps = record.ChangedAt, record.Gaps
 	if v.rules.byKey(v.objects[sourceAddress(name)].GetLabels()) {
 		reference, _ := v.workload.Reference(name)
 		o.keys = shapes[v.spec.id.shape].mergedKeys(name)
@@ -150,6 +152,10 @@ func (c *cluster) excuse(o comparison, partition int32) string {
 		return filesKept
 	case o.r.use.files() && o.r.use.requiredKey() != "" && change.data[o.r.use.key] == "":
 		return keyMissing
+	case len(o.gaps) > 0 && c.judge.unseen[version{name, o.r.version}]:
+		return changedBack
+	case len(o.gaps) > 0 && len(o.r.data) == 0 && !(&observation.Return{Gaps: o.gaps}).Missed(o.bound(), o.k.started):
+		return emptiedUnseen
 	case early && doubt != "":
 		return doubt
 	case early && date.Equal(change.at.Truncate(time.Second)):

@@ -80,7 +80,7 @@ func uninstall(ctx context.Context, home string) {
 func uninstallCRDs(ctx context.Context) {
 	GinkgoHelper()
 	kubectl(ctx, "delete", "crd", "kickpolicies.kick.dev", "kickrequests.kick.dev", "kickledgers.kick.dev",
-		"kicknotifications.kick.dev", "--ignore-not-found")
+		"kicknotifications.kick.dev", "clusterkickpolicies.kick.dev", "--ignore-not-found")
 }
 
 // removeCertManager stops cert-manager and removes its API.

@@ -74,6 +74,13 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 	BeforeAll(func(ctx SpecContext) { permitHosts(ctx, "http://127.0.0.1:*") }, NodeTimeout(patience*2))
 	AfterAll(func(ctx SpecContext) { permitHosts(ctx) }, NodeTimeout(patience*2))
 
+	It("reports at once that a certificate ends before the schedule opens", func(ctx SpecContext) {
+		namespace, chat := newNamespace(ctx), newReceiver()
+		watching(ctx, chat, notification(namespace, "chat"))
+		renewedTooLate(ctx, namespace)
+		Eventually(func() []string { return chat.about("gateway") }).WithContext(ctx).Should(ConsistOf(string(v1alpha1.NotifyWaitingTooLong)))
+	}, NodeTimeout(patience*2))
+
 	It("reports how restarts end, in each format", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		plain, clouds, slack := newReceiver(), newReceiver(), newReceiver()

@@ -30,6 +30,12 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [list]
+{{- if not .Values.watchNamespaces }}
+{{- /* Cluster policies select by the labels of the namespace. A RoleBinding grants only its own namespace. */}}
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get]
+{{- end }}
 {{- end }}
 {{- define "kick.overrideRules" -}}
 - apiGroups: [kick.dev]

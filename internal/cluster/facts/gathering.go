@@ -71,7 +71,8 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 		return err
 	}
 	created := g.Workload.Object().GetCreationTimestamp().Time
-	g.Facts.Stamp = g.Workload.Stamp()
+	g.Facts.Namespace, g.Facts.Stamp = g.Workload.Key.Namespace, g.Workload.Stamp()
+	g.Facts.Peers, g.Facts.Budgets.PodsRead = nil, false
 	g.Facts.Evidence = freshness.Evidence{CreatedAt: created, Rollout: g.Workload.Rollout(), Preceding: freshness.Changes{}}
 	if created.Before(g.Since) {
 		g.Facts.Evidence.NoneOlder = created
@@ -102,7 +103,7 @@ func (g *Gathering) ForRequest(ctx context.Context, present *v1alpha1.KickReques
 	if rested := g.rested(); rested > 0 && evidence.Rollout.Complete && evidence.Rollout.Available {
 		evidence.RunsSince = g.Now().Add(-min(rested, recently))
 	}
-	return nil
+	return g.AskBudgets(ctx)
 }
 
 // rested is how long the workload has been at rest, zero or less if it is not or the cache cannot tell.
@@ -113,7 +114,7 @@ func (g *Gathering) rested() time.Duration {
 	return g.Sighting.rest(g.Workload, g.Local.Now()) - restedAfter
 }
 
-// Supply reads a fact that the decision lacks. The caller answers NeedRoom itself.
+// Supply reads a fact that the decision lacks. The caller answers NeedRoom and NeedPeers itself.
 func (g *Gathering) Supply(ctx context.Context, need request.Need) (err error) {
 	evidence := &g.Facts.Evidence
 	switch need {
@@ -136,7 +137,9 @@ func (g *Gathering) Supply(ctx context.Context, need request.Need) (err error) {
 	case request.NeedObstacle:
 		g.Facts.Obstacle.Text, err = g.inspection.Obstacle(ctx, g.Now())
 		g.Facts.Obstacle.Asked = err == nil
-	case request.NeedNothing, request.NeedRoom:
+	case request.NeedBudgetPods:
+		err = g.supplyBudgetPods(ctx)
+	case request.NeedNothing, request.NeedRoom, request.NeedPeers:
 	}
 	return err
 }
@@ -186,6 +189,7 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 	g.Facts.Observed = request.Observed{
 		Changes: freshness.Changes{}, Appeared: freshness.Changes{},
 		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{},
+		Returned: map[deps.Source]*observation.Return{}, Renewals: map[deps.Source][]observation.Certificate{},
 	}
 	if !g.Facts.Scope.Managed() {
 		return nil
@@ -217,7 +221,9 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 	if g.Notes.awaitsRead(name, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
 		observed.Unread = append(observed.Unread, fmt.Sprintf("the %s %s", name.Kind, name.Name))
 	}
-	if lacks := record.Lacks(reference); lacks != "" {
+	if record.Emptied() && reference.Required {
+		observed.Missing = append(observed.Missing, fmt.Sprintf("the content of the emptied %s %s", name.Kind, name.Name))
+	} else if lacks := record.Lacks(reference); lacks != "" {
 		observed.Missing = append(observed.Missing, fmt.Sprintf("the key %s of the %s %s", lacks, name.Kind, name.Name))
 	}
 	changedAt, keys := ChangeFor(g.Facts.Scope, reference, metadata, record)
@@ -225,6 +231,10 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 		return
 	}
 	observed.Changes[name], observed.Keys[name], observed.Writers[name] = changedAt, keys, source.Writers(metadata)
+	observed.Renewals[name] = record.Renewals(reference)
+	if returned := returnFor(g.Facts.Scope, reference, metadata, record); returned != nil {
+		observed.Returned[name] = returned
+	}
 	if record.Appeared(changedAt) {
 		observed.Appeared[name] = changedAt
 	}

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/budget"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -65,7 +66,8 @@ func TestOnlyAWorkloadAtRestIsJudgedFromCaches(t *testing.T) {
 				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", ResourceVersion: "7", Generation: 1},
 				Status:     appsv1.DeploymentStatus{ObservedGeneration: 1, Replicas: 1, UpdatedReplicas: 1, AvailableReplicas: 1},
 			})
-			g := (&Gatherer{Scopes: &Scopes{Cache: cache, Workloads: &workload.Client{Live: live}}, Owners: noOwners{}, Now: clock.Now, Local: clock}).Begin(web)
+			scopes := &Scopes{Cache: cache, Budgets: budget.Reader{Client: cache}, Workloads: &workload.Client{Live: live}}
+			g := (&Gatherer{Scopes: scopes, Owners: noOwners{}, Now: clock.Now, Local: clock}).Begin(web)
 			g.Sighting = g.Sighting.Next(web, clock.Now().Add(-tc.unchanged))
 			if err := g.ForRequest(t.Context(), &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: tc.phase}}); err != nil {
 				t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
 )
 
 // Reading says how far KICK has read a source. It holds nothing that is derived from content.
@@ -20,6 +21,8 @@ type Reading struct {
 	// ChangedAt is the last change that concerns the workload. Appeared is true if that change created the source.
 	ChangedAt time.Time `json:"changedAt,omitzero"`
 	Appeared  bool      `json:"appeared,omitempty"`
+	// Returned is set if that change only brought back the content of an emptied Secret.
+	Returned *observation.Return `json:"returned,omitempty"`
 }
 
 // Readings returns the readings of the sources that exist and count for a workload.
@@ -41,6 +44,7 @@ func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading,
 		reading := Reading{Source: key.Source, Written: metadata.ResourceVersion}
 		if record := s.Records.Get(key); record != nil {
 			reading.ChangedAt, _ = ChangeFor(scope, reference, metadata, record)
+			reading.Returned = returnFor(scope, reference, metadata, record)
 			reading.Read, reading.Appeared = record.ResourceVersion, record.Appeared(reading.ChangedAt)
 		}
 		readings = append(readings, reading)

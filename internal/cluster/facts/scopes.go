@@ -2,7 +2,6 @@ package facts
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -10,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
@@ -26,11 +24,12 @@ type Records interface {
 
 // Scopes answers, from caches and the ledger alone, what the policies say about workloads and sources.
 type Scopes struct {
-	// Cache serves policies.
+	// Cache serves policies and namespaces.
 	Cache     client.Reader
 	Workloads *workload.Client
 	Sources   *source.Reader
 	Records   Records
+	Budgets   Budgets
 	// Reserved is KICK's own namespace, which no policy manages.
 	Reserved string
 	// Watched are the namespaces that KICK works in; nil stands for all.
@@ -46,22 +45,6 @@ func (s *Scopes) Inside(keys []source.Key) []source.Key {
 		return keys
 	}
 	return slices.DeleteFunc(keys, func(key source.Key) bool { return !slices.Contains(s.Watched, key.Namespace) })
-}
-
-// Policies of a namespace, parsed.
-func (s *Scopes) Policies(ctx context.Context, namespace string) ([]policy.Policy, error) {
-	if namespace == s.Reserved {
-		return nil, nil
-	}
-	var list v1alpha1.KickPolicyList
-	if err := s.Cache.List(ctx, &list, client.InNamespace(namespace)); err != nil {
-		return nil, fmt.Errorf("list the policies of namespace %s: %w", namespace, err)
-	}
-	policies := make([]policy.Policy, len(list.Items))
-	for i := range list.Items {
-		policies[i], _ = policy.Parse(&list.Items[i]) // The policy controller reports the faults.
-	}
-	return policies, nil
 }
 
 // Of returns the scope of a workload.
@@ -81,6 +64,14 @@ func ChangeFor(
 		return record.Consumed(reference)
 	}
 	return record.ChangedAt, nil
+}
+
+// returnFor is nil unless that change only brought back earlier content.
+func returnFor(
+	scope policy.Scope, reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record,
+) *observation.Return {
+	reference.Whole = reference.Whole || !scope.ByKey(labels.Set(metadata.Labels))
+	return record.Returned(reference)
 }
 
 // Consumers returns the workloads that consume a source and have a policy that covers it.

@@ -3,6 +3,7 @@ package ledger
 import (
 	"maps"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -14,7 +15,7 @@ import (
 )
 
 func encode(source deps.Source, record observation.Record) v1alpha1.SourceRecord {
-	return v1alpha1.SourceRecord{
+	stored := v1alpha1.SourceRecord{
 		Kind:            source.Kind,
 		Name:            source.Name,
 		ResourceVersion: record.ResourceVersion,
@@ -27,7 +28,19 @@ func encode(source deps.Source, record observation.Record) v1alpha1.SourceRecord
 		Keys:            encodeKeys(record.Keys),
 		KeysOmitted:     record.Keys == nil,
 		Pending:         record.Pending,
+		ContentAt:       metav1.NewMicroTime(record.ContentAt),
 	}
+	for _, gap := range record.Gaps {
+		stored.Gaps = append(stored.Gaps, span(gap.From, gap.Until))
+	}
+	for _, certificate := range record.Certificates {
+		stored.Certificates = append(stored.Certificates, span(certificate.Since, certificate.EndsAt))
+	}
+	return stored
+}
+
+func span(from, until time.Time) v1alpha1.RecordedSpan {
+	return v1alpha1.RecordedSpan{From: metav1.NewMicroTime(from), Until: metav1.NewMicroTime(until)}
 }
 
 // decode returns false for a record without a valid kind and name.
@@ -36,7 +49,7 @@ func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observatio
 	if name.Name == "" || !source.Known(name.Kind) {
 		return name, observation.Record{}, false
 	}
-	return name, observation.Record{
+	decoded = observation.Record{
 		ResourceVersion: record.ResourceVersion,
 		ChangedAt:       record.ChangedAt.Time,
 		LastWrite:       record.LastWrite.Time,
@@ -46,7 +59,15 @@ func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observatio
 		Encoding:        record.Encoding,
 		Keys:            decodeKeys(record),
 		Pending:         record.Pending,
-	}, true
+		ContentAt:       record.ContentAt.Time,
+	}
+	for _, gap := range record.Gaps {
+		decoded.Gaps = append(decoded.Gaps, observation.Gap{From: gap.From.Time, Until: gap.Until.Time})
+	}
+	for _, held := range record.Certificates {
+		decoded.Certificates = append(decoded.Certificates, observation.Certificate{Since: held.From.Time, EndsAt: held.Until.Time})
+	}
+	return name, decoded, true
 }
 
 func encodeKeys(keys observation.Keys) []v1alpha1.KeyRecord {
@@ -70,8 +91,8 @@ func decodeKeys(record *v1alpha1.SourceRecord) observation.Keys {
 
 // weightOf is about how many bytes a record takes in a ledger object.
 func weightOf(source deps.Source, record observation.Record) int {
-	const ofRecord, ofKey = 350, 100
-	weight := ofRecord + len(source.Name)
+	const ofRecord, ofKey, ofSpan = 350, 100, 90
+	weight := ofRecord + len(source.Name) + ofSpan*(len(record.Gaps)+len(record.Certificates))
 	for _, key := range record.Keys {
 		weight += ofKey + len(key.Name)
 	}

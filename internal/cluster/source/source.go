@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -139,6 +140,9 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 		Fingerprint:     under.Digest(content),
 		KeyID:           under.ID,
 		Keys:            under.KeyDigests(content),
+
+		Void:              key.Kind == v1alpha1.Secret && len(content.Data) == 0,
+		CertificateEndsAt: observation.CertificateEnd(content.Data[corev1.TLSCertKey]),
 	}, true, nil
 }
 

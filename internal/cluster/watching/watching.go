@@ -90,6 +90,8 @@ func (f *follower) RoundTrip(request *http.Request) (*http.Response, error) {
 		f.watches.rejected(path, err.Error())
 	case response.StatusCode == http.StatusNotFound && !strings.HasPrefix(path, ownKinds):
 		f.watches.giveUp(path) // A kind that is not served any more cannot be missed.
+	case response.StatusCode == http.StatusForbidden && strings.HasSuffix(path, "/poddisruptionbudgets"):
+		f.watches.giveUp(path) // KICK works without budgets, and says so.
 	case response.StatusCode != http.StatusOK:
 		f.watches.rejected(path, response.Status)
 	default:

@@ -3,6 +3,7 @@ package workload
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -25,6 +26,8 @@ type Client struct {
 	Writer client.Writer
 	// Namespaced is true if KICK may make no cluster-wide request. It then does not read nodes.
 	Namespaced bool
+	// Unindexed is true if Cache lacks the ReferenceIndex, as the API server does.
+	Unindexed bool
 }
 
 // References extracts the values of the ReferenceIndex.
@@ -69,6 +72,10 @@ func get(ctx context.Context, reader client.Reader, key Key) (*Workload, error) 
 
 // Consumers returns the workloads of the namespace that consume the source, from the cache.
 func (c *Client) Consumers(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
+	if c.Unindexed {
+		all, err := c.InNamespace(ctx, namespace)
+		return slices.DeleteFunc(all, func(w *Workload) bool { return !slices.Contains(References(w.object), source.String()) }), err
+	}
 	return c.list(ctx, client.InNamespace(namespace), client.MatchingFields{ReferenceIndex: source.String()})
 }
 

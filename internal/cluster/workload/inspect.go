@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
@@ -88,6 +89,26 @@ func (i *Inspection) pods(ctx context.Context, options ...client.ListOption) ([]
 	for j := range owned {
 		if pod, runs := freshness.PodOf(&owned[j]); runs {
 			pods = append(pods, pod)
+		}
+	}
+	return pods, nil
+}
+
+// PodsUnder lists the Pods that a budget selects, except those that are shutting down.
+func (i *Inspection) PodsUnder(ctx context.Context, budget disruption.Budget) ([]disruption.Pod, error) {
+	var list corev1.PodList
+	err := i.live.List(ctx, &list, client.InNamespace(i.workload.Key.Namespace), client.MatchingLabelsSelector{Selector: budget.Selector})
+	if err != nil {
+		return nil, fmt.Errorf("list the Pods of the PodDisruptionBudget %s: %w", budget.Name, err)
+	}
+	var pods []disruption.Pod
+	for j := range list.Items {
+		own, err := i.owns(ctx, &list.Items[j])
+		if err != nil {
+			return nil, err
+		}
+		if list.Items[j].DeletionTimestamp == nil {
+			pods = append(pods, disruption.PodOf(&list.Items[j], own))
 		}
 	}
 	return pods, nil

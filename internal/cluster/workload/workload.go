@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/selection"
@@ -27,6 +28,9 @@ type Key struct {
 
 // String is "namespace/Kind/name".
 func (k Key) String() string { return k.Namespace + "/" + string(k.Kind) + "/" + k.Name }
+
+// ID names the workload within its namespace.
+func (k Key) ID() canary.ID { return canary.ID{Kind: k.Kind, Name: k.Name} }
 
 // objectKey names the workload among those of its kind.
 func (k Key) objectKey() types.NamespacedName {
@@ -70,8 +74,14 @@ func (w *Workload) Labels() labels.Set { return w.object.GetLabels() }
 
 // Candidate is the workload as a selector sees it.
 func (w *Workload) Candidate() selection.Candidate {
-	return selection.Candidate{Name: string(w.Key.Kind) + " " + w.Key.Name, Labels: w.Labels(), PodLabels: w.template().Labels}
+	return selection.Candidate{Name: string(w.Key.Kind) + " " + w.Key.Name, Labels: w.Labels(), PodLabels: w.PodLabels()}
 }
+
+// Canary reports whether the workload has the label of a canary.
+func (w *Workload) Canary() bool { return w.Labels()[v1alpha1.CanaryLabel] == "true" }
+
+// PodLabels are the labels of the Pod template.
+func (w *Workload) PodLabels() labels.Set { return w.template().Labels }
 
 // PodSpec returns the spec of the Pod template.
 func (w *Workload) PodSpec() *corev1.PodSpec { return &w.template().Spec }

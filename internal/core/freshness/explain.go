@@ -42,7 +42,7 @@ type Reading struct {
 	StartedAt      time.Time
 	// Bound is the instant up to which the container provably has the content: its start, or earlier if the volume may have lagged.
 	Bound time.Time
-	// Carries is true if Bound is no earlier than the change.
+	// Carries is true if Bound is no earlier than the change, or the container read equal content before.
 	Carries bool
 }
 
@@ -96,7 +96,7 @@ func readings(pods []Pod, change change) []Reading {
 				bound := pod.bound(container, reader, change)
 				list = append(list, Reading{
 					Pod: pod.Name, Container: container.Name, Channel: reader.Channel,
-					StartedAt: container.StartedAt, Bound: bound, Carries: !change.at.After(bound),
+					StartedAt: container.StartedAt, Bound: bound, Carries: change.carriedBy(container, bound),
 				})
 			}
 		}

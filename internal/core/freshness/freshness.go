@@ -12,6 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -92,6 +93,8 @@ type Evidence struct {
 	// Appeared holds the changes that created a source with no earlier content on record. A Pod that requires such a source
 	// has waited for it.
 	Appeared Changes
+	// Returned holds the sources whose last change only brought back the content from before a gap.
+	Returned map[deps.Source]*observation.Return
 	// Settled is true if no restart is open for the changes, because KICK judged them when they came. The order within a
 	// second is no longer known, so a change in the second of a Pod's start counts as carried.
 	Settled bool
@@ -162,8 +165,15 @@ func Judge(changes Changes, evidence Evidence) Verdict {
 	if len(open) == 0 {
 		return Verdict{Outcome: Fresh}
 	}
+	return judgeContainers(changes, open, evidence)
+}
+
+// judgeContainers judges those of the changes that no proof of the template covers.
+func judgeContainers(changes, open Changes, evidence Evidence) Verdict {
 	switch lacked := evidence.Earlier.lacked(open); {
 	case evidence.PodsRead:
+	case evidence.anyReturned(open) && !maps.EqualFunc(evidence.Earlier.Asked, changes, time.Time.Equal):
+		return Verdict{Outcome: NeedsPods} // Pods from before such a change may carry it.
 	case evidence.ranBefore(open):
 		return Verdict{Outcome: Stale, Stale: open}
 	case len(lacked) > 0:
@@ -227,7 +237,7 @@ func Lingering(changes Changes, pods []Pod) []Pod {
 // ranBefore reports whether some Pod provably ran before each of the changes. With mixed templates that proves nothing,
 // because that Pod may read none of the sources.
 func (e Evidence) ranBefore(changes Changes) bool {
-	return e.allOfRevision() && !e.RunsSince.IsZero() && len(changes.After(e.RunsSince)) == len(changes)
+	return e.allOfRevision() && !e.anyReturned(changes) && !e.RunsSince.IsZero() && len(changes.After(e.RunsSince)) == len(changes)
 }
 
 // change is one change of a source, with the evidence that concerns it.
@@ -236,13 +246,19 @@ type change struct {
 	at     time.Time
 	// appeared and settled come from Evidence.Appeared and Evidence.Settled.
 	appeared, settled bool
+	returned          *observation.Return
 }
 
 func (e Evidence) change(source deps.Source, at time.Time) change {
-	return change{source: source, at: at, appeared: at.Equal(e.Appeared[source]), settled: e.Settled}
+	return change{source: source, at: at, appeared: at.Equal(e.Appeared[source]), settled: e.Settled, returned: e.returned(source)}
 }
 
 // anyLacks reports whether some Pod that is not terminating may lack the change.
 func anyLacks(pods []Pod, change change) bool {
 	return slices.ContainsFunc(pods, func(pod Pod) bool { return !pod.leaves() && pod.lacks(change) })
+}
+
+// ReadBefore reports whether some staying Pod read a source before the second in which it changed.
+func ReadBefore(source deps.Source, changedAt time.Time, pods []Pod) bool {
+	return anyLacks(pods, change{source: source, at: changedAt.Truncate(time.Second)})
 }

@@ -31,6 +31,8 @@ type Pod struct {
 	Waiting []Container
 	// References come from the Pod's own spec, because OnDelete or a partition may keep a Pod of an older template.
 	References []deps.Reference
+	// Failing is true for a Pod that is down, other than for starting.
+	Failing bool
 }
 
 // Container is the run of a container in a Pod, in whole seconds.
@@ -51,7 +53,7 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 	if pod.DeletionTimestamp != nil && !runsContainers(&pod.Status) {
 		return Pod{}, false
 	}
-	evidence := Pod{Name: pod.Name, StartedAt: pod.CreationTimestamp.Time, References: deps.Extract(&pod.Spec)}
+	evidence := Pod{Name: pod.Name, StartedAt: pod.CreationTimestamp.Time, References: deps.Extract(&pod.Spec), Failing: fails(pod)}
 	if pod.DeletionTimestamp != nil {
 		evidence.LeavesBy = pod.DeletionTimestamp.Time
 		evidence.LeavesSince = evidence.LeavesBy.Add(-time.Duration(ptr.Deref(pod.DeletionGracePeriodSeconds, 0)) * time.Second)
@@ -85,7 +87,7 @@ func (p *Pod) leaves() bool { return !p.LeavesBy.IsZero() }
 func (p *Pod) lacks(change change) bool {
 	return slices.ContainsFunc(p.readersOf(change.source), func(reader deps.Reader) bool {
 		return slices.ContainsFunc(p.readBy(reader), func(container Container) bool {
-			return change.at.After(p.bound(container, reader, change))
+			return !change.carriedBy(container, p.bound(container, reader, change))
 		})
 	})
 }

@@ -8,19 +8,21 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // Input is what the checks look at.
 type Input struct {
-	Scope policy.Scope
-	Now   time.Time
+	Namespace string
+	Scope     policy.Scope
+	Now       time.Time
 	// Latest is the time of the latest change behind the restart. It is zero if the restart is already decided.
 	Latest time.Time
 	// Since is when the restart was first asked for.
 	Since time.Time
-	// Manual is true if a person asked for the restart. Override lets the restart bypass windows and GitOps.
+	// Manual is true if a person asked for the restart. Override lets the restart bypass windows, GitOps, budgets and canaries.
 	Manual, Override bool
 	// Last is the restart before this one.
 	Last Restart
@@ -35,6 +37,12 @@ type Input struct {
 	Full string
 	// Owners is what the GitOps tools say about the workload.
 	Owners gitops.Facts
+	// Budget says which PodDisruptionBudget has no room, empty for none.
+	Budget string
+	// Canaries is the place of the workload among the others that its changes concern.
+	Canaries canary.Verdict
+	// CertificateEndsAt is the end of a running certificate that the restart would renew, zero for none.
+	CertificateEndsAt time.Time
 }
 
 // Block says why a restart may not run now.
@@ -46,6 +54,12 @@ type Block struct {
 	OpensAt string
 	// RecheckAt is when to ask again if nothing happens before; zero for no need.
 	RecheckAt time.Time
+	// ForCertificate is true if OpensAt comes from schedule.expiry.
+	ForCertificate bool
+	// Policies names the policies that hold the restart, each with its kind.
+	Policies []string
+	// Canary names the workload that the restart waits for.
+	Canary string
 
 	// transient marks a block that soon ends by itself.
 	transient bool
@@ -65,6 +79,8 @@ const (
 	LinkSync        Name = "sync state"
 	LinkQuiet       Name = "quiet period"
 	LinkMinInterval Name = "minimum interval"
+	LinkBudget      Name = "disruption budget"
+	LinkCanary      Name = "canary"
 	LinkConcurrency Name = "concurrency"
 )
 
@@ -77,13 +93,15 @@ var chain = []struct {
 }{
 	{LinkSuspend, suspended},
 	{LinkDryRun, dryRun},
-	{LinkSchedule, outsideSchedule},
+	{LinkSchedule, windows},
 	{LinkMissing, missingSource},
 	{LinkOwner, owner},
 	{LinkSyncWindows, syncWindows},
 	{LinkSync, inSync},
 	{LinkQuiet, quiet},
 	{LinkMinInterval, minInterval},
+	{LinkBudget, budget},
+	{LinkCanary, canaries},
 	{LinkConcurrency, concurrency},
 }
 
@@ -108,11 +126,11 @@ func Links(input Input) []Link {
 func Evaluate(input Input) *Block {
 	var first *Block
 	var others []string
-	for _, link := range Links(input) {
+	for i, link := range Links(input) {
 		switch block := link.Block; {
 		case block == nil:
 		case first == nil:
-			first = block
+			first, block.Policies = block, holders(chain[i].check, input)
 		case !block.transient:
 			others = append(others, block.Reason)
 		}
@@ -123,16 +141,20 @@ func Evaluate(input Input) *Block {
 	return first
 }
 
-// suspended holds a workload that only suspended policies manage.
+// suspended holds a workload that only suspended policies manage, or that a suspended cluster policy selects.
 func suspended(input Input) *Block {
-	if !input.Scope.Suspended() {
+	holding := input.Scope.Where(func(p policy.Policy) bool { return p.Suspended }).Names()
+	if len(holding) == 0 {
 		return nil
 	}
+	which := "every policy"
+	if len(holding) < len(input.Scope.Policies) {
+		which = "a policy"
+	}
 	return &Block{
-		Phase:  v1alpha1.PhaseWaitingForGate,
-		Reason: v1alpha1.ReasonPolicySuspended,
-		Message: fmt.Sprintf("every policy that selects the workload is suspended: %s",
-			strings.Join(input.Scope.Names(), ", ")),
+		Phase:   v1alpha1.PhaseWaitingForGate,
+		Reason:  v1alpha1.ReasonPolicySuspended,
+		Message: fmt.Sprintf("%s that selects the workload is suspended: %s", which, strings.Join(holding, ", ")),
 	}
 }
 
@@ -145,7 +167,7 @@ func dryRun(input Input) *Block {
 		Phase:  v1alpha1.PhaseWaitingForGate,
 		Reason: v1alpha1.ReasonDryRun,
 		Message: fmt.Sprintf("the workload would be restarted, but every policy that selects it is a dry run: %s",
-			strings.Join(input.Scope.Names(), ", ")),
+			strings.Join(input.Scope.Where(func(p policy.Policy) bool { return p.DryRun }).Names(), ", ")),
 	}
 }
 

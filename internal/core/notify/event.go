@@ -70,6 +70,9 @@ func Waiting(request *v1alpha1.KickRequest, threshold time.Duration, now time.Ti
 	if since.IsZero() {
 		return nil, time.Time{}
 	}
+	if warnedAt := request.Status.CertificateWarnedAt(); warnedAt != nil { // This wait is known to be too long.
+		return newEvent(request, v1alpha1.NotifyWaitingTooLong, *warnedAt), time.Time{}
+	}
 	dueAt = since.Add(threshold)
 	if now.Before(dueAt) {
 		return nil, dueAt

@@ -127,6 +127,14 @@ func (r Record) Consumed(reference deps.Reference) (changedAt time.Time, keys ma
 	if reference.Whole || r.Keys == nil {
 		return r.ChangedAt, nil
 	}
+	if changedAt, keys = r.keyChanges(reference); len(keys) == 0 {
+		return changedAt, keys
+	}
+	return instant.Latest(changedAt, r.gapEdge()), keys
+}
+
+// keyChanges is Consumed for a reference that names its keys, without regard to gaps.
+func (r Record) keyChanges(reference deps.Reference) (changedAt time.Time, keys map[string]time.Time) {
 	keys = map[string]time.Time{}
 	for _, name := range reference.Keys {
 		known, ok := r.Keys.Of(name)

@@ -32,6 +32,11 @@ type Record struct {
 	Keys Keys
 	// Pending is true while the change may not have reached every consumer.
 	Pending bool
+	// Gaps are the last times in which a Secret was emptied. Their edges count as changes. With gaps, ContentAt dates the content.
+	Gaps      []Gap
+	ContentAt time.Time
+	// Certificates are the last values of the key tls.crt, oldest first.
+	Certificates []Certificate
 }
 
 // Sight is a source as the API server returned it.
@@ -45,6 +50,10 @@ type Sight struct {
 	KeyID       string
 	// Keys holds the digest of each value, nil if the source has too many keys.
 	Keys map[string][]byte
+	// Void is true for a Secret without keys. An empty ConfigMap is content like any other.
+	Void bool
+	// CertificateEndsAt is the end of the certificate under tls.crt, zero for none.
+	CertificateEndsAt time.Time
 }
 
 // Result classifies a sight.
@@ -71,6 +80,14 @@ const implausible = time.Hour
 // Observe compares a sight with the record of the source, which may be nil, and returns the record to keep. For NoChange and
 // MetaOnly that is the old record with the new version. The time now must come from the API server's clock.
 func Observe(record *Record, sight Sight, now time.Time) (Record, Result) {
+	next, result := compare(record, sight, now)
+	if !next.Emptied() {
+		next.noteCertificate(sight.CertificateEndsAt)
+	}
+	return next, result
+}
+
+func compare(record *Record, sight Sight, now time.Time) (Record, Result) {
 	if record == nil {
 		return baseline(sight), Baseline
 	}
@@ -78,23 +95,35 @@ func Observe(record *Record, sight Sight, now time.Time) (Record, Result) {
 		known.LastWrite = time.Time{}
 		record = &known
 	}
-	if record.KeyID != sight.KeyID || record.Encoding != fingerprint.Encoding {
+	emptied := sight.Void && record.hasContent()
+	if inGap := emptied || record.Emptied(); !inGap && (record.KeyID != sight.KeyID || record.Encoding != fingerprint.Encoding) {
 		return rebase(*record, sight, now), Rebased
 	}
-	next := *record
-	next.ResourceVersion = sight.ResourceVersion
+	// Content that was digested under another key never equals the content that ends its gap.
+	next, changedAt := *record, changeTime(*record, sight.LastWrite, now)
+	next.ResourceVersion, next.KeyID, next.Encoding = sight.ResourceVersion, sight.KeyID, fingerprint.Encoding
 	next.LastWrite = instant.Latest(record.LastWrite, sight.LastWrite)
-	if bytes.Equal(record.Fingerprint, sight.Fingerprint) {
-		if record.ResourceVersion == sight.ResourceVersion {
-			return next, NoChange
-		}
+	if emptied != record.Emptied() {
+		next.crossGap(changedAt)
+	}
+	if !emptied && !bytes.Equal(record.Fingerprint, sight.Fingerprint) {
+		next.replaceContent(sight, changedAt)
+	}
+	switch {
+	case next.ChangedAt.Equal(changedAt):
+		return next, Relevant
+	case record.ResourceVersion == sight.ResourceVersion:
+		return next, NoChange
+	default:
 		return next, MetaOnly
 	}
-	next.ChangedAt = changeTime(*record, sight.LastWrite, now)
-	next.Fingerprint = sight.Fingerprint
-	next.Keys = record.Keys.observe(sight.Keys, next.ChangedAt)
-	next.Pending = true
-	return next, Relevant
+}
+
+func (r *Record) replaceContent(sight Sight, at time.Time) {
+	r.ChangedAt, r.Fingerprint, r.Keys, r.Pending = at, sight.Fingerprint, r.Keys.observe(sight.Keys, at), true
+	if len(r.Gaps) > 0 {
+		r.ContentAt = at
+	}
 }
 
 func baseline(sight Sight) Record {
@@ -135,6 +164,10 @@ func rebase(record Record, sight Sight, now time.Time) Record {
 	}
 	next.Keys = record.Keys.rebase(sight.Keys, next.ChangedAt, written)
 	next.LastWrite, next.CreatedAt = instant.Latest(next.LastWrite, record.LastWrite), record.CreatedAt
+	next.Certificates = record.Certificates
+	if next.Gaps, next.ContentAt = record.Gaps, record.ContentAt; len(next.Gaps) > 0 && (written || next.ChangedAt.After(record.ChangedAt)) {
+		next.ContentAt = next.ChangedAt
+	}
 	return next
 }
 

@@ -15,9 +15,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/schedule"
 )
 
-// Policy is a KickPolicy with its selectors parsed.
+// Policy is a KickPolicy or a ClusterKickPolicy with its selectors parsed.
 type Policy struct {
-	Name      string
+	// Name is unique among the policies of a workload: the name of a cluster policy begins with its kind.
+	Name string
+	// Cluster is true for a ClusterKickPolicy. OnlyRestrains is true if it manages nothing by itself.
+	Cluster, OnlyRestrains bool
+
 	Suspended bool
 	// DryRun is true for a policy that only says what it would restart.
 	DryRun bool
@@ -33,6 +37,14 @@ type Policy struct {
 	RolloutDeadline time.Duration
 	// MaxConcurrent is how many workloads of the policy may be restarting at the same time, zero for any number.
 	MaxConcurrent int
+	// Canaries is how many workloads try a change before the others, zero if all restart at once.
+	Canaries int
+	// IgnoresBudgets is true if restarts need not wait for PodDisruptionBudgets.
+	IgnoresBudgets bool
+	// Expiry is how long before the end of a running certificate its renewal passes the schedule, zero for never.
+	Expiry time.Duration
+	// Guard says what becomes of restarts that bypass KICK.
+	Guard v1alpha1.GuardMode
 	// Provider is the GitOps tool that restarts wait for.
 	Provider v1alpha1.GitOpsProvider
 	// RequireReconciled is true if the owner has to be in sync. Otherwise open sync windows are enough.
@@ -40,6 +52,7 @@ type Policy struct {
 	// SelectorsValid is false for a policy whose selectors do not parse: it selects nothing.
 	SelectorsValid bool
 
+	namespaces   labels.Selector
 	workloads    labels.Selector
 	dependencies labels.Selector
 }
@@ -49,21 +62,29 @@ const IgnoreLabel = "kick.dev/ignore"
 
 // Parse checks the spec of a policy and parses it. All faults are returned at once, with the path of each field. A fault in
 // a selector makes the policy select nothing. A fault in the schedule keeps it closed.
-func Parse(policy *v1alpha1.KickPolicy) (Policy, field.ErrorList) {
+func Parse(object v1alpha1.Policy) (Policy, field.ErrorList) {
+	if cluster, is := object.(*v1alpha1.ClusterKickPolicy); is {
+		return parseCluster(cluster)
+	}
+	return parseTerms(object.GetName(), object.Terms())
+}
+
+func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.ErrorList) {
 	parsed := Policy{
-		Name:         policy.Name,
-		Suspended:    policy.Spec.Suspend,
-		DryRun:       policy.Spec.DryRun,
-		ByKey:        policy.Spec.Discovery.Granularity == v1alpha1.GranularityKey,
+		Name:         name,
+		Suspended:    spec.Suspend,
+		DryRun:       spec.DryRun,
+		Guard:        spec.Guard,
+		ByKey:        spec.Discovery.Granularity == v1alpha1.GranularityKey,
 		workloads:    labels.Nothing(),
 		dependencies: labels.Nothing(),
 	}
-	parsed.Provider = cmp.Or(policy.Spec.GitOps.Provider, v1alpha1.ProviderNone)
-	parsed.RequireReconciled = ptr.Deref(policy.Spec.GitOps.RequireReconciled, true)
-	windows, scheduleFaults := schedule.Parse(policy.Spec.Schedule.Windows, field.NewPath("spec", "schedule", "windows"))
-	parsed.Schedule = windows
-	parsed.setLimits(&policy.Spec.Restart)
-	discovery := &policy.Spec.Discovery
+	parsed.Provider = cmp.Or(spec.GitOps.Provider, v1alpha1.ProviderNone)
+	parsed.RequireReconciled = ptr.Deref(spec.GitOps.RequireReconciled, true)
+	windows, scheduleFaults := schedule.Parse(spec.Schedule.Windows, field.NewPath("spec", "schedule", "windows"))
+	parsed.Schedule, parsed.Expiry = windows, length(spec.Schedule.Expiry)
+	parsed.setLimits(&spec.Restart)
+	discovery := &spec.Discovery
 	path := field.NewPath("spec", "discovery")
 	workloads, faults := parseSelector(&discovery.WorkloadSelector, path.Child("workloadSelector"))
 	dependencies := labels.Everything()
@@ -83,6 +104,7 @@ func (p *Policy) setLimits(restart *v1alpha1.Restart) {
 	p.Quiet, p.MaxQuiet = length(restart.QuietPeriod), length(restart.MaxQuiet)
 	p.MinInterval, p.RolloutDeadline = length(restart.MinInterval), length(restart.RolloutDeadline)
 	p.MaxConcurrent = int(ptr.Deref(restart.MaxConcurrent, 0))
+	p.Canaries, p.IgnoresBudgets = int(restart.Canary), restart.DisruptionBudgets == v1alpha1.BudgetsIgnore
 }
 
 // length reads a duration that the API server defaults; absent means none.
@@ -107,5 +129,5 @@ func (p Policy) SelectsWorkload(workload labels.Labels) bool { return p.workload
 
 // AdmitsSource reports whether changes of a source with these labels count for the policy.
 func (p Policy) AdmitsSource(source labels.Labels) bool {
-	return source.Get(IgnoreLabel) != "true" && p.dependencies.Matches(source)
+	return !p.OnlyRestrains && source.Get(IgnoreLabel) != "true" && p.dependencies.Matches(source)
 }

@@ -16,7 +16,7 @@ type Scope struct {
 	Policies []Policy
 }
 
-// rank ranks policies. Of the policies that select a workload, only the highest rank applies.
+// rank ranks policies. Of the policies that manage a workload, only the highest rank applies.
 func (p Policy) rank() int {
 	switch {
 	case p.Suspended:
@@ -28,41 +28,82 @@ func (p Policy) rank() int {
 	}
 }
 
-// ScopeOf returns the scope of a workload with these labels. Dry runs apply only if no active policy selects the workload.
-// Suspended policies apply only if no other policy selects it; KICK then creates its requests and lets them wait.
+// ScopeOf returns the scope of a workload with these labels. Dry runs apply only if no active policy manages the workload.
+// Suspended policies apply only if no other policy manages it; KICK then creates its requests and lets them wait. A suspended cluster
+// policy always applies, or a policy within the namespace would lift it.
 func ScopeOf(policies []Policy, workload labels.Labels) Scope {
 	var selected []Policy
 	rank := 0
 	for _, policy := range policies {
-		if !policy.SelectsWorkload(workload) || policy.rank() < rank {
-			continue
+		if policy.SelectsWorkload(workload) {
+			if selected = append(selected, policy); !policy.OnlyRestrains {
+				rank = max(rank, policy.rank())
+			}
 		}
-		if policy.rank() > rank {
-			rank, selected = policy.rank(), nil
-		}
-		selected = append(selected, policy)
 	}
+	if rank == 0 {
+		return Scope{}
+	}
+	selected = slices.DeleteFunc(selected, func(p Policy) bool { return p.rank() < rank && !p.stopsAll() })
 	slices.SortFunc(selected, func(a, b Policy) int { return cmp.Compare(a.Name, b.Name) })
 	return Scope{Policies: selected}
 }
 
+func (p Policy) stopsAll() bool { return p.Cluster && p.Suspended }
+
+// Where returns the policies of the scope that meet a condition.
+func (s Scope) Where(meets func(Policy) bool) Scope {
+	var met Scope
+	for _, policy := range s.Policies {
+		if meets(policy) {
+			met.Policies = append(met.Policies, policy)
+		}
+	}
+	return met
+}
+
+func (s Scope) any(meets func(Policy) bool) bool { return slices.ContainsFunc(s.Policies, meets) }
+
 // Managed reports whether any policy selects the workload.
 func (s Scope) Managed() bool { return len(s.Policies) > 0 }
 
-// Suspended reports whether the workload is managed by suspended policies alone.
-func (s Scope) Suspended() bool { return s.Managed() && s.Policies[0].Suspended }
+// Suspended reports whether a suspended policy holds the workload.
+func (s Scope) Suspended() bool { return s.any(func(p Policy) bool { return p.Suspended }) }
 
 // DryRun reports whether the workload is managed by dry runs alone.
-func (s Scope) DryRun() bool { return s.Managed() && !s.Suspended() && s.Policies[0].DryRun }
+func (s Scope) DryRun() bool { return !s.Suspended() && s.any(func(p Policy) bool { return p.DryRun }) }
+
+// Open reports whether the schedules of all policies are open.
+func (s Scope) Open(at time.Time) bool {
+	return !s.any(func(p Policy) bool { return !p.Schedule.Open(at) })
+}
+
+// RespectsBudgets reports whether any policy has restarts wait for PodDisruptionBudgets.
+func (s Scope) RespectsBudgets() bool { return s.any(func(p Policy) bool { return !p.IgnoresBudgets }) }
+
+// Canaries is the smallest number of canaries that a policy asks for, zero if none asks.
+func (s Scope) Canaries() (fewest int) {
+	for _, policy := range s.Policies {
+		if policy.Canaries > 0 {
+			fewest = min(cmp.Or(fewest, policy.Canaries), policy.Canaries)
+		}
+	}
+	return fewest
+}
+
+// ClusterAsksForCanaries reports whether a cluster policy asks for canaries.
+func (s Scope) ClusterAsksForCanaries() bool {
+	return s.any(func(p Policy) bool { return p.Cluster && p.Canaries > 0 })
+}
 
 // AdmitsSource reports whether any policy in scope admits a source with these labels.
 func (s Scope) AdmitsSource(source labels.Labels) bool {
-	return slices.ContainsFunc(s.Policies, func(p Policy) bool { return p.AdmitsSource(source) })
+	return s.any(func(p Policy) bool { return p.AdmitsSource(source) })
 }
 
 // ByKey reports whether only the consumed keys of a source with these labels count: every policy that admits it says so.
 func (s Scope) ByKey(source labels.Labels) bool {
-	return !slices.ContainsFunc(s.Policies, func(p Policy) bool { return !p.ByKey && p.AdmitsSource(source) })
+	return !s.any(func(p Policy) bool { return !p.ByKey && p.AdmitsSource(source) })
 }
 
 // Quiet is the longest quiet period of the policies in scope, with the longest wait for it.

@@ -64,6 +64,8 @@ func Explain(status v1alpha1.KickRequestStatus, facts Facts, settings Settings, 
 	if len(due) > 0 {
 		m.dropWish(due)
 	}
+	m.brings = due
+	m.noteCertificate(false)
 	explained.Asked = m.gateInput()
 	// Over a rollout that is stuck the template is judged, and its Pods may not have started at all.
 	explained.Asked.Stale = explained.Stale ||

@@ -2,13 +2,53 @@ package request
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 )
+
+// permission asks the gate for a restart, and returns the step to take instead if it may not run. Facts about other workloads are
+// gathered only for a restart that nothing else holds.
+func (m *machine) permission(verdict freshness.Verdict) (instead Step, granted bool) {
+	m.brings = verdict.Stale
+	if need := m.noteCertificate(verdict.Recalled); need != NeedNothing {
+		return Step{Need: need}, false
+	}
+	doubtful := func(budget disruption.Budget) bool { return budget.Doubtful(m.facts.Evidence.Rollout) }
+	switch block := m.blocked(); {
+	case block != nil:
+		return m.waitForGate(block), false
+	case m.overridden():
+	case m.facts.Scope.RespectsBudgets() && !m.facts.Budgets.PodsRead && slices.ContainsFunc(m.facts.Budgets.Selecting, doubtful):
+		return Step{Need: NeedBudgetPods}, false
+	case m.facts.Scope.Canaries() > 0 && m.facts.Peers == nil:
+		return Step{Need: NeedPeers}, false
+	}
+	return Step{}, true
+}
+
+// claim is what the restart counts against. A canary needs its place only until its request shows that it has begun.
+func (m *machine) claim(beginning bool) gate.Claim {
+	claim := gate.ClaimOf(m.facts.Namespace, m.facts.Scope, m.facts.Budgets.Selecting, m.overridden())
+	claim.Urgent = freshness.Failing(m.brings, m.facts.Evidence.Pods)
+	if beginning {
+		return claim.Leading(m.canaries().Leads)
+	}
+	return claim
+}
+
+// budgetHold says which budget has no room, empty if all have or nobody has asked yet.
+func (m *machine) budgetHold() string {
+	if !m.facts.Budgets.PodsRead {
+		return ""
+	}
+	return disruption.Hold(m.facts.Budgets.Selecting, m.facts.Evidence.Rollout, m.brings.Newest())
+}
 
 // blocked asks the gate.
 func (m *machine) blocked() *gate.Block {
@@ -35,6 +75,11 @@ func (m *machine) gateInput() gate.Input {
 		Missing:  m.facts.Missing,
 		Full:     m.facts.Room.Full,
 		Owners:   m.facts.Owners,
+		Budget:   m.budgetHold(),
+		Canaries: m.canaries(),
+
+		Namespace:         m.facts.Namespace,
+		CertificateEndsAt: m.certificateEnd(),
 	}
 }
 
@@ -90,8 +135,14 @@ func (m *machine) writers(changes freshness.Changes) string {
 
 // waitForGate holds a restart back. It checks again soon even if the gate opens much later, because the clock may be set.
 func (m *machine) waitForGate(block *gate.Block) Step {
+	m.warnOfCertificate(block)
 	step := m.waitWith(block.Phase, block.Reason, block.Message)
-	step.Status.Gate = &v1alpha1.Gate{Reason: block.Reason, Message: cut(block.Message, maxMessage), RequeueAt: block.OpensAt}
+	step.Status.Gate = &v1alpha1.Gate{
+		Reason: block.Reason, Message: cut(block.Message, maxMessage), RequeueAt: block.OpensAt, Policies: block.Policies, Canary: block.Canary,
+	}
+	if block.Canary != "" {
+		step.Awaited = m.canaries().Awaited
+	}
 	step.RecheckAt = block.RecheckAt
 	if glance := m.now.Add(clockGlance); block.Phase == v1alpha1.PhaseWaitingForGate && step.RecheckAt.After(glance) {
 		step.RecheckAt = glance

@@ -19,6 +19,8 @@ type machine struct {
 	standing standing
 	// found is the judgement of the Pods, if they are stale.
 	found freshness.Finding
+	// brings are the changes that a restart would bring, once one is called for.
+	brings freshness.Changes
 }
 
 func (m *machine) run() Step {

@@ -17,8 +17,22 @@ func (m *machine) waitForRollout() Step {
 		return Step{Need: pace.need}
 	case pace.stuck:
 		return m.overtakeOther()
+	case m.facts.Evidence.Rollout.Degraded() && m.facts.Evidence.Revision != nil:
+		return m.rescue(pace.again)
 	default:
 		return m.waitForOther(pace.again)
+	}
+}
+
+// rescue does not wait for a workload whose Pods fail and lack a change. No rollout is going to replace them.
+func (m *machine) rescue(again time.Time) Step {
+	switch verdict, _ := m.judgeStuck(); {
+	case verdict.Outcome != freshness.Fresh && !m.facts.Evidence.PodsRead:
+		return Step{Need: NeedPods}
+	case freshness.Failing(verdict.Stale, m.facts.Evidence.Pods):
+		return m.restartPods(verdict)
+	default:
+		return m.waitForOther(again)
 	}
 }
 

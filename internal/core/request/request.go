@@ -6,9 +6,13 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
@@ -31,6 +35,7 @@ type Facts struct {
 	// Generation of the request's spec.
 	RequestGeneration int64
 
+	Namespace string
 	// Scope is what the policies say about the workload.
 	Scope policy.Scope
 	Observed
@@ -47,7 +52,10 @@ type Facts struct {
 	// Writes are the last writes of others to the workload, where they are known.
 	Writes []rollout.Write
 	// Room is supplied for NeedRoom.
-	Room Room
+	Room    Room
+	Budgets Budgets
+	// Peers are supplied for NeedPeers.
+	Peers *Peers
 	// Obstacle is supplied for NeedObstacle.
 	Obstacle Obstacle
 	// Stragglers are supplied for NeedStragglers.
@@ -68,6 +76,10 @@ type Observed struct {
 	Changes freshness.Changes
 	// Appeared are the changes that created their source.
 	Appeared freshness.Changes
+	// Returned are the changes that only brought back the content of an emptied Secret.
+	Returned map[deps.Source]*observation.Return
+	// Renewals are the certificates that each source has held.
+	Renewals map[deps.Source][]observation.Certificate
 	// Keys are the change times of the consumed keys, for sources with granularity Key.
 	Keys map[deps.Source]map[string]time.Time
 	// Writers are the field managers that own the content of the sources.
@@ -85,6 +97,15 @@ type Room struct {
 	Asked bool
 	// Full says which limit is reached, empty for none.
 	Full string
+}
+
+// Budgets are the PodDisruptionBudgets of a workload.
+type Budgets struct {
+	Selecting []disruption.Budget
+	// PodsRead is true once NeedBudgetPods is supplied.
+	PodsRead bool
+	// Forbidden is true if the budgets may not be listed.
+	Forbidden bool
 }
 
 // Obstacle is the answer to the question why a rollout does not complete.
@@ -120,6 +141,10 @@ const (
 	NeedRoom
 	// NeedObstacle: the cause of a stuck rollout has to be found.
 	NeedObstacle
+	// NeedBudgetPods: the Pods under the doubtful budgets have to be listed.
+	NeedBudgetPods
+	// NeedPeers: the workloads that share a change have to be looked up.
+	NeedPeers
 )
 
 // Step is the outcome of one decision.
@@ -136,6 +161,10 @@ type Step struct {
 	RecheckAt time.Time
 	// Found is the judgement of stale Pods, for Evidence.Earlier of later decisions.
 	Found freshness.Finding
+	// Claim is what the restart counts against. It is valid for NeedRoom too.
+	Claim gate.Claim
+	// Awaited are the canaries that the request waits for.
+	Awaited []canary.Peer
 }
 
 // Next decides the next step of a request. The resulting status and the same facts give the same status again, so a step may be
@@ -143,7 +172,7 @@ type Step struct {
 func Next(status v1alpha1.KickRequestStatus, facts Facts, settings Settings, now time.Time) Step {
 	machine := newMachine(status, facts, settings, now)
 	step := machine.chronicle(&status, machine.keepHistory(machine.run()))
-	step.Found = machine.found
+	step.Found, step.Claim = machine.found, machine.claim(step.Need == NeedRoom)
 	return step
 }
 
@@ -166,7 +195,7 @@ func newMachine(status v1alpha1.KickRequestStatus, facts Facts, settings Setting
 	if machine.standing == onTemplate && !machine.awaitsReplacement() {
 		machine.facts.Evidence.Carried = coverageOf(machine.status.CurrentRollout)
 	}
-	machine.facts.Evidence.Stamp, machine.facts.Evidence.Appeared = facts.Stamp, facts.Appeared
+	machine.facts.completeEvidence()
 	machine.facts.Evidence.Settled = status.Phase.Terminal() && len(reopening(&status, machine.facts.Changes)) == 0
 	if hasWaited(&status) {
 		machine.facts.Evidence.NoneOlder, machine.facts.Evidence.Waited = time.Time{}, true
@@ -176,6 +205,11 @@ func newMachine(status v1alpha1.KickRequestStatus, facts Facts, settings Setting
 		machine.facts.Evidence.NoneOlder = time.Time{} // A former leader may have found Pods that are older than the workload.
 	}
 	return machine
+}
+
+// completeEvidence adds the facts about template and sources that the judgement of Pods needs.
+func (f *Facts) completeEvidence() {
+	f.Evidence.Stamp, f.Evidence.Appeared, f.Evidence.Returned = f.Stamp, f.Appeared, f.Returned
 }
 
 // hasWaited reports whether a restart was held back beyond the quiet period. The workload may have taken over older Pods meanwhile,
@@ -193,7 +227,8 @@ func Warranted(facts Facts) (stale bool, need Need) {
 	if !facts.Scope.Managed() || !facts.Evidence.Rollout.Complete {
 		return false, NeedNothing
 	}
-	facts.Evidence.Stamp, facts.Evidence.Appeared, facts.Evidence.Settled = facts.Stamp, facts.Appeared, true
+	facts.completeEvidence()
+	facts.Evidence.Settled = true
 	verdict := judge(facts.Changes, facts.Evidence)
 	return verdict.Outcome == freshness.Stale || len(freshness.Undecided(facts.Changes, facts.Evidence)) > 0, needOf(verdict)
 }

@@ -17,8 +17,8 @@ import (
 // restart asks the gate and decides a new stamp. It is the only way to a stamp.
 func (m *machine) restart(verdict freshness.Verdict) Step {
 	m.dropWish(verdict.Stale)
-	if block := m.blocked(); block != nil {
-		return m.waitForGate(block)
+	if instead, granted := m.permission(verdict); !granted {
+		return instead
 	}
 	switch {
 	case m.facts.Evidence.Rollout.Paused:
@@ -69,7 +69,8 @@ func (m *machine) due() *v1alpha1.Rollout {
 		due.WaitedFor = m.status.CurrentRollout.WaitedFor
 	}
 	cover(due, m.facts.Changes)
-	due.Streak = m.streak()
+	place := m.canaries()
+	due.Streak, due.Canary = m.streak(), place.Role()
 	return due
 }
 

@@ -42,7 +42,7 @@ func (m *machine) waitWith(phase v1alpha1.Phase, reason, message string) Step {
 func (m *machine) end(phase v1alpha1.Phase, reason, message string) Step {
 	m.status.CurrentRollout = m.finalRollout(phase, reason)
 	completed := metav1.NewMicroTime(m.now)
-	m.status.CompletedAt = &completed
+	m.status.CompletedAt, m.status.Certificate = &completed, nil
 	if phase != v1alpha1.PhaseFailed {
 		m.status.Progress = nil
 	}
@@ -146,6 +146,7 @@ var needsPerson = map[string]bool{
 	v1alpha1.ReasonScheduleInvalid: true,
 	v1alpha1.ReasonNeverOpens:      true,
 	v1alpha1.ReasonMissingSource:   true,
+	v1alpha1.ReasonCanaryFailed:    true,
 
 	v1alpha1.ReasonConfigurationError:  true,
 	v1alpha1.ReasonOwnerUnknown:        true,

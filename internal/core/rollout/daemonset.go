@@ -11,7 +11,7 @@ import (
 func OfDaemonSet(set *appsv1.DaemonSet) State {
 	state := State{
 		Manual:    set.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType,
-		Available: set.Status.NumberAvailable > 0,
+		Available: set.Status.NumberAvailable > 0, Replicas: set.Status.DesiredNumberScheduled,
 	}
 	status := &set.Status
 	desired := status.DesiredNumberScheduled

@@ -20,6 +20,7 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	status := &deployment.Status
 	state := State{Paused: deployment.Spec.Paused, Available: status.AvailableReplicas > 0}
 	desired := replicas(deployment.Spec.Replicas)
+	state.Replicas, state.Surges = desired, deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType
 	if status.ObservedGeneration < deployment.Generation {
 		state.Message = "the Deployment controller has not seen the present spec yet"
 		return state
@@ -77,7 +78,7 @@ func ReduceDeployment(deployment *appsv1.Deployment) {
 	spec, status := &deployment.Spec, &deployment.Status
 	deployment.Spec = appsv1.DeploymentSpec{
 		Replicas: spec.Replicas, Paused: spec.Paused, Selector: spec.Selector, Template: spec.Template,
-		RevisionHistoryLimit: spec.RevisionHistoryLimit,
+		RevisionHistoryLimit: spec.RevisionHistoryLimit, Strategy: appsv1.DeploymentStrategy{Type: spec.Strategy.Type},
 	}
 	var progress []appsv1.DeploymentCondition
 	for i := range status.Conditions {

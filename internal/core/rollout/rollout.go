@@ -25,6 +25,9 @@ type State struct {
 	// Progress counts the work of an incomplete rollout. Missing counts the Pods that are not yet updated and available.
 	Progress Progress
 	Missing  int32
+	// Replicas is how many Pods should run. Surges is true if old Pods keep serving until new Pods are ready.
+	Replicas int32
+	Surges   bool
 	// Available: some Pod is available, so all its containers run.
 	Available bool
 	// RevisedBy is a whole second at which the present revision existed, zero if unknown. It only saves looking up the revision.
@@ -52,4 +55,9 @@ func (s State) Concerning(present *Revision) State {
 		s.Failed, s.FailedAt, s.FailedRevision = false, time.Time{}, ""
 	}
 	return s
+}
+
+// Degraded reports whether Pods are missing although none is left to replace.
+func (s State) Degraded() bool {
+	return s.Missing > 0 && s.Progress.Remaining == 0 && s.Progress.Replaced > 0
 }

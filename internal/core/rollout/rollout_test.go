@@ -128,12 +128,12 @@ func TestOfDeployment(t *testing.T) {
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(tc.want, rollout.OfDeployment(deployment(tc.change))); diff != "" {
+			if diff := cmp.Diff(tc.want, rollout.OfDeployment(deployment(tc.change)), besideRisk); diff != "" {
 				t.Errorf("state (-want +got):\n%s", diff)
 			}
 			reduced := deployment(tc.change)
 			rollout.ReduceDeployment(reduced)
-			if diff := cmp.Diff(tc.want, rollout.OfDeployment(reduced)); diff != "" {
+			if diff := cmp.Diff(tc.want, rollout.OfDeployment(reduced), besideRisk); diff != "" {
 				t.Errorf("state of the reduced one (-want +got):\n%s", diff)
 			}
 		})
@@ -260,12 +260,12 @@ func TestOfStatefulSet(t *testing.T) {
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(tc.want, rollout.OfStatefulSet(statefulSet(tc.change))); diff != "" {
+			if diff := cmp.Diff(tc.want, rollout.OfStatefulSet(statefulSet(tc.change)), besideRisk); diff != "" {
 				t.Errorf("state (-want +got):\n%s", diff)
 			}
 			reduced := statefulSet(tc.change)
 			rollout.ReduceStatefulSet(reduced)
-			if diff := cmp.Diff(tc.want, rollout.OfStatefulSet(reduced)); diff != "" {
+			if diff := cmp.Diff(tc.want, rollout.OfStatefulSet(reduced), besideRisk); diff != "" {
 				t.Errorf("state of the reduced one (-want +got):\n%s", diff)
 			}
 		})
@@ -324,12 +324,12 @@ func TestOfDaemonSet(t *testing.T) {
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			if diff := cmp.Diff(tc.want, rollout.OfDaemonSet(daemonSet(tc.change))); diff != "" {
+			if diff := cmp.Diff(tc.want, rollout.OfDaemonSet(daemonSet(tc.change)), besideRisk); diff != "" {
 				t.Errorf("state (-want +got):\n%s", diff)
 			}
 			reduced := daemonSet(tc.change)
 			rollout.ReduceDaemonSet(reduced)
-			if diff := cmp.Diff(tc.want, rollout.OfDaemonSet(reduced)); diff != "" {
+			if diff := cmp.Diff(tc.want, rollout.OfDaemonSet(reduced), besideRisk); diff != "" {
 				t.Errorf("state of the reduced one (-want +got):\n%s", diff)
 			}
 		})
@@ -352,7 +352,7 @@ func TestAReducedWorkloadKeepsItsSelectorAndTemplateAndNoDetails(t *testing.T) {
 	})
 	want := deployment(func(d *appsv1.Deployment) {
 		d.Spec.Selector, d.Spec.Template, d.Status.ReadyReplicas = selector, template, 0
-		d.Spec.RevisionHistoryLimit = new(int32(10))
+		d.Spec.RevisionHistoryLimit, d.Spec.Strategy.Type = new(int32(10)), appsv1.RollingUpdateDeploymentStrategyType
 		d.Status.Conditions = []appsv1.DeploymentCondition{
 			{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "r", LastUpdateTime: metav1.NewTime(noon)},
 		}

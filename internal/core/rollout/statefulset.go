@@ -12,9 +12,10 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	state := State{
 		Manual:  set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
 		Partial: partition(set) > 0, Available: set.Status.ReadyReplicas > 0, Revision: set.Status.UpdateRevision,
+		Replicas: replicas(set.Spec.Replicas),
 	}
 	status := &set.Status
-	desired := replicas(set.Spec.Replicas)
+	desired := state.Replicas
 	due := max(0, desired-partition(set))
 	switch {
 	case status.ObservedGeneration < set.Generation:

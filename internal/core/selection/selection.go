@@ -28,6 +28,12 @@ type Finding struct {
 	Reason, Message string
 }
 
+// NoNamespace is the finding for a cluster policy that applies nowhere.
+var NoNamespace = Finding{
+	v1alpha1.ReasonNothingSelected,
+	"spec.namespaceSelector: selects no namespace; kubectl get namespaces --show-labels lists their labels",
+}
+
 // Matches reports whether the selector matches anything.
 func (f Finding) Matches() bool {
 	return f.Reason == v1alpha1.ReasonMatched || f.Reason == v1alpha1.ReasonPodLabelsOnly

@@ -17,6 +17,7 @@ import (
 // Calendar of one policy, over some days.
 type Calendar struct {
 	Namespace, Policy string
+	Kind              string
 	Now               time.Time
 	// Days begin at midnight in the zone of the calendar.
 	Days []Day
@@ -53,12 +54,12 @@ type Bar struct {
 const minutesPerDay = 24 * 60
 
 // Of makes the calendar of a policy, starting today. A nil zone means the zone of the windows if they share one, and UTC otherwise.
-func Of(of *v1alpha1.KickPolicy, now time.Time, days int, zone *time.Location) Calendar {
+func Of(of v1alpha1.Policy, now time.Time, days int, zone *time.Location) Calendar {
 	parsed, _ := policy.Parse(of)
 	if zone == nil {
 		zone = zoneOf(parsed.Schedule)
 	}
-	c := Calendar{Namespace: of.Namespace, Policy: of.Name, Now: now.In(zone), Zone: zone}
+	c := Calendar{Kind: of.PolicyKind(), Namespace: of.GetNamespace(), Policy: of.GetName(), Now: now.In(zone), Zone: zone}
 	year, month, day := now.In(zone).Date()
 	for i := range days {
 		c.Days = append(c.Days, Day{
@@ -72,7 +73,7 @@ func Of(of *v1alpha1.KickPolicy, now time.Time, days int, zone *time.Location) C
 		d := &c.Days[i]
 		d.Turns, d.Open, d.Frozen = d.turns(), d.bars(c.Openings, zone), d.bars(freezes, zone)
 	}
-	for _, w := range of.Spec.Schedule.Windows {
+	for _, w := range of.Terms().Schedule.Windows {
 		c.Windows = append(c.Windows, windowText(w))
 	}
 	c.Notes, c.Outlook = notes(of, parsed, c), outlook(parsed.Schedule, c.Now)
@@ -136,20 +137,20 @@ func windowText(w v1alpha1.Window) string {
 	return fmt.Sprintf("%s %s", w.Kind, alone.Windows()[0].Dates())
 }
 
-func notes(of *v1alpha1.KickPolicy, parsed policy.Policy, c Calendar) []string {
+func notes(of v1alpha1.Policy, parsed policy.Policy, c Calendar) []string {
 	var notes []string
 	switch {
 	case parsed.Schedule.Invalid():
 		notes = append(notes, "the schedule cannot be read, so it is never open; the policy's status says why")
-	case len(of.Spec.Schedule.Windows) == 0:
+	case len(of.Terms().Schedule.Windows) == 0:
 		notes = append(notes, "it has no windows, so it is always open")
 	case len(c.Openings) == 0:
 		notes = append(notes, fmt.Sprintf("it is not open within these %d days", len(c.Days)))
 	}
-	if of.Spec.Suspend {
+	if of.Terms().Suspend {
 		notes = append(notes, "it is suspended: whatever the schedule says, restarts wait")
 	}
-	if of.Spec.DryRun {
+	if of.Terms().DryRun {
 		notes = append(notes, "it is a dry run: nothing is restarted")
 	}
 	if !c.All {

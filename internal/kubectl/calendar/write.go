@@ -20,7 +20,7 @@ const (
 
 func (c Calendar) title() string {
 	if c.Namespace == "" {
-		return "KickPolicy " + c.Policy
+		return c.Kind + " " + c.Policy
 	}
 	return fmt.Sprintf("KickPolicy %s of namespace %s", c.Policy, c.Namespace)
 }

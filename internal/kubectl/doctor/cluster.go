@@ -238,15 +238,14 @@ func (p *Patient) ledger(ctx context.Context) {
 }
 
 func (p *Patient) gitOps(ctx context.Context) {
-	var list v1alpha1.KickPolicyList
-	if err := p.Client.List(ctx, &list); err != nil {
-		p.failed(err, "the policies of all namespaces")
+	stored, listed := p.storedPolicies(ctx)
+	if !listed {
 		return
 	}
 	asked := map[v1alpha1.GitOpsProvider][]string{}
-	for i := range list.Items {
-		if provider := list.Items[i].Spec.GitOps.Provider; provider != "" && provider != v1alpha1.ProviderNone {
-			asked[provider] = append(asked[provider], list.Items[i].Namespace+"/"+list.Items[i].Name)
+	for _, of := range stored {
+		if provider := of.Terms().GitOps.Provider; provider != "" && provider != v1alpha1.ProviderNone {
+			asked[provider] = append(asked[provider], nameOf(of))
 		}
 	}
 	if len(asked) == 0 {

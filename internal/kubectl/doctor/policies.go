@@ -1,15 +1,18 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 )
 
 // watches reports whether KICK reads the policies of a namespace. It reads its own namespace too, to mark policies there as stalled.
@@ -18,38 +21,65 @@ func (p *Patient) watches(namespace string) bool {
 	return watched == "" || namespace == p.Namespace || slices.Contains(strings.Split(watched, ","), namespace)
 }
 
+// storedPolicies lists the policies of both kinds. The check of the CRDs reports a missing kind of cluster policies.
+func (p *Patient) storedPolicies(ctx context.Context) (stored []v1alpha1.Policy, listed bool) {
+	stored, err := (&facts.Scopes{Cache: p.Client}).Stored(ctx, metav1.NamespaceAll)
+	if meta.IsNoMatchError(err) || apierrors.IsForbidden(err) {
+		stored, err = (&facts.Scopes{Cache: p.Client, Watched: []string{}}).Stored(ctx, metav1.NamespaceAll)
+	}
+	if err != nil {
+		p.failed(err, "the policies of all namespaces")
+	}
+	return stored, err == nil
+}
+
+// nameOf puts the namespace before the name of a policy, or the kind if it has no namespace.
+func nameOf(of v1alpha1.Policy) string {
+	return cmp.Or(of.GetNamespace(), of.PolicyKind()) + "/" + of.GetName()
+}
+
 // policies looks for policies that a person has to mend.
 func (p *Patient) policies(ctx context.Context) {
-	var list v1alpha1.KickPolicyList
-	if err := p.Client.List(ctx, &list); err != nil {
-		p.failed(err, "the policies of all namespaces")
+	stored, listed := p.storedPolicies(ctx)
+	if !listed {
 		return
 	}
-	bad, outside := 0, []string{}
-	for i := range list.Items {
-		of := &list.Items[i]
-		if !p.watches(of.Namespace) {
-			outside = append(outside, of.Namespace+"/"+of.Name)
-			continue
-		}
-		stalled := meta.FindStatusCondition(of.Status.Conditions, v1alpha1.ConditionStalled)
-		if stalled != nil && stalled.Status == metav1.ConditionTrue {
+	bad, outside, inForce := 0, []string{}, map[string]int{}
+	for _, of := range stored {
+		switch stalled := meta.FindStatusCondition(of.State().Conditions, v1alpha1.ConditionStalled); {
+		case of.GetNamespace() == "" && !p.watches(metav1.NamespaceAll):
+			p.found(Warning, "install KICK without watchNamespaces, or write a KickPolicy in each namespace",
+				"%s has no effect: KICK is installed for some namespaces only", nameOf(of))
+		case !p.watches(of.GetNamespace()):
+			outside = append(outside, nameOf(of))
+		case stalled != nil && stalled.Status == metav1.ConditionTrue:
 			bad++
-			p.found(Problem, "mend the policy; kubectl kick preview -f checks it before",
-				"%s/%s, %s: %s", of.Namespace, of.Name, stalled.Reason, stalled.Message)
-			continue
+			p.found(Problem, "mend the policy; kubectl kick preview -f checks it before", "%s, %s: %s", nameOf(of), stalled.Reason, stalled.Message)
+		default:
+			inForce[of.PolicyKind()]++
+			p.oversights(nameOf(of), of.State().Conditions)
 		}
-		p.oversights(of.Namespace+"/"+of.Name, of.Status.Conditions)
 	}
 	if len(outside) > 0 {
 		p.found(Warning, "add the namespace to the value watchNamespaces of the chart, unless another release works there",
 			"in namespaces that this KICK does not work in: %d, the first is %s", len(outside), outside[0])
 	}
 	switch {
-	case len(list.Items) == 0:
+	case len(stored) == 0:
 		p.found(Warning, "make a KickPolicy: kubectl kick preview -f shows what it would do", "there are none, so KICK does nothing")
-	case bad == 0 && len(list.Items) > len(outside):
-		p.ok("in force: all of %d", len(list.Items)-len(outside))
+	case bad == 0 && len(inForce) > 0:
+		p.allInForce(inForce[v1alpha1.KindPolicy], inForce[v1alpha1.KindClusterPolicy])
+	}
+}
+
+func (p *Patient) allInForce(own, cluster int) {
+	switch {
+	case cluster > 0:
+		p.ok("in force: all of %d; ClusterKickPolicies among them: %d", own+cluster, cluster)
+	case !p.watches(metav1.NamespaceAll):
+		p.ok("in force: all of %d; KICK is installed for some namespaces only, so no ClusterKickPolicy applies", own)
+	default:
+		p.ok("in force: all of %d", own)
 	}
 }
 

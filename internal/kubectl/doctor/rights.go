@@ -86,7 +86,8 @@ func (p *Patient) rights(ctx context.Context) {
 	namespaces := []string{metav1.NamespaceAll}
 	if watched := p.arguments["watch-namespaces"]; watched != "" {
 		namespaces = strings.Split(watched, ",")
-		rights = slices.DeleteFunc(rights, func(r right) bool { return r.resource == "nodes" }) // No Role can grant them.
+		clusterWide := []string{"clusterkickpolicies", "namespaces", "nodes"} // No Role can grant them.
+		rights = slices.DeleteFunc(rights, func(r right) bool { return slices.Contains(clusterWide, r.resource) })
 	}
 	var missing []string
 	for _, r := range rights {

@@ -1,9 +1,12 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/instant"
@@ -17,6 +20,9 @@ func linksOf(in Input, explanation request.Explanation) []Link {
 	}
 	var links []Link
 	for _, answer := range explanation.Gate {
+		if unused(answer.Name, in) {
+			continue
+		}
 		link := Link{Name: string(answer.Name), Open: answer.Block == nil}
 		if answer.Block != nil {
 			link.Reason, link.Detail, link.OpensAt = answer.Block.Reason, answer.Block.Message, answer.Block.OpensAt
@@ -60,6 +66,10 @@ func whyOpen(name gate.Name, in Input, asked gate.Input) string {
 		}
 		return waited(asked, asked.Scope.MinInterval(), fmt.Sprintf("the last restart was at %s, and the minimum interval has passed",
 			asked.Last.At.UTC().Format(time.RFC3339)))
+	case gate.LinkBudget:
+		return budgetsAllow(in, asked)
+	case gate.LinkCanary:
+		return canariesAllow(in, asked)
 	case gate.LinkConcurrency:
 		return "no limit is reached"
 	default:
@@ -86,8 +96,12 @@ func openSchedule(in Input, asked gate.Input) string {
 	windows := 0
 	for _, p := range asked.Scope.Policies {
 		windows += len(p.Schedule.Windows())
-		if !p.Schedule.Open(asked.Now) {
-			return "closed, and overridden by " + in.Facts.Manual.RequestedBy // Nothing else opens it.
+		switch {
+		case p.Schedule.Open(asked.Now):
+		case asked.Override:
+			return "closed, and overridden by " + in.Facts.Manual.RequestedBy
+		default:
+			return "closed, and passed by schedule.expiry: the certificate ends at " + asked.CertificateEndsAt.UTC().Format(time.RFC3339)
 		}
 		if closing, closes := p.Schedule.NextClosing(asked.Now, asked.Now.Add(schedule.Horizon)); closes {
 			until = instant.Earliest(until, closing)
@@ -114,4 +128,37 @@ func ownerAllows(in Input, asked gate.Input) string {
 		return fmt.Sprintf("%s %s/%s allows it", owner.Kind, owner.Namespace, owner.Name)
 	}
 	return "answered by the link before"
+}
+
+// unused reports whether a link has nothing to ask for this workload.
+func unused(name gate.Name, in Input) bool {
+	return name == gate.LinkBudget && len(in.Facts.Budgets.Selecting) == 0 || name == gate.LinkCanary && in.Facts.Scope.Canaries() == 0
+}
+
+func budgetsAllow(in Input, asked gate.Input) string {
+	switch {
+	case !asked.Scope.RespectsBudgets():
+		return "the policies ignore budgets"
+	case asked.Override:
+		return "overridden by " + in.Facts.Manual.RequestedBy
+	case asked.Budget != "":
+		return "asked only for stale Pods; " + asked.Budget
+	default:
+		return "no missing Pod stands in the way"
+	}
+}
+
+func canariesAllow(in Input, asked gate.Input) string {
+	if asked.Override {
+		return "overridden by " + in.Facts.Manual.RequestedBy
+	}
+	role := asked.Canaries.Role()
+	if r := in.Request; role == "" && r != nil && r.Status.CurrentRollout != nil && r.Status.Ready().Status != metav1.ConditionTrue &&
+		!r.Status.Phase.Waiting() {
+		role = r.Status.CurrentRollout.Canary
+		if word := r.Spec.Proceed; word != nil && word.Stamp == r.Status.CurrentRollout.Stamp {
+			return word.RequestedBy + " has let the others go on"
+		}
+	}
+	return cmp.Or(role, "it waits for no canary")
 }

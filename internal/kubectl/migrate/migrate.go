@@ -27,6 +27,9 @@ type Cluster struct {
 	Namespaces map[string]labels.Set
 	// Policies are the existing KickPolicies.
 	Policies []v1alpha1.KickPolicy
+	// Whole is true if the migration sees all namespaces and may use a ClusterKickPolicy. ClusterPolicies are the existing ones.
+	Whole           bool
+	ClusterPolicies []v1alpha1.ClusterKickPolicy
 	// Reserved is KICK's own namespace, in which it manages nothing.
 	Reserved string
 }
@@ -66,7 +69,9 @@ const SecretProviderClass v1alpha1.SourceKind = "SecretProviderClass"
 type Migration struct {
 	// Notes are about Reloader as a whole.
 	Notes []string
-	Plans []Plan
+	// Everywhere is the policy of all namespaces that need none of their own, nil for none.
+	Everywhere *v1alpha1.ClusterKickPolicy
+	Plans      []Plan
 }
 
 // Plan for one namespace.
@@ -102,6 +107,9 @@ func Of(c Cluster) Migration {
 		if plan := c.planOf(namespace, namespaces[namespace]); len(plan.Policies) > 0 || len(plan.Gaps) > 0 {
 			migration.Plans = append(migration.Plans, plan)
 		}
+	}
+	if c.Whole && len(c.Reloaders) == 1 && c.Reloaders[0].restartsEverything() {
+		migration.foldIntoOne(c, namespaces)
 	}
 	return migration
 }

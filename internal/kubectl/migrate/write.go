@@ -16,7 +16,11 @@ func (m Migration) WriteYAML(out io.Writer) error {
 	for _, note := range m.Notes {
 		comment(w, "", note)
 	}
-	if len(m.Plans) == 0 {
+	if m.Everywhere != nil {
+		if err := writeEverywhere(w, m.Everywhere); err != nil {
+			return err
+		}
+	} else if len(m.Plans) == 0 {
 		w.Line("# There is no workload that Reloader or Wave restarts.")
 	}
 	for _, plan := range m.Plans {

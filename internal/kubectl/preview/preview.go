@@ -16,10 +16,15 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// Report about one policy.
+// Report about one policy in one namespace.
 type Report struct {
 	Namespace string `json:"namespace"`
 	Policy    string `json:"policy"`
+	// Cluster is true for a ClusterKickPolicy, and OnlyRestrains if that policy has no discovery.
+	Cluster       bool `json:"cluster,omitempty"`
+	OnlyRestrains bool `json:"onlyRestrains,omitempty"`
+	// Continued is true if the report before this one is about the same policy.
+	Continued bool `json:"-"`
 	// Replaces is true if a policy of that name is stored.
 	Replaces bool `json:"replaces"`
 	// Force is Acting, DryRun or Suspended.
@@ -28,6 +33,8 @@ type Report struct {
 	Schedule Schedule `json:"schedule"`
 	// Workloads that the policy would manage, nil if the cluster was not asked.
 	Workloads []Workload `json:"workloads,omitempty"`
+	// Canaries say who would go first with each shared source.
+	Canaries []Trial `json:"canaries,omitempty"`
 	// Released are the workloads that the stored policy of that name manages and this one would not.
 	Released []string `json:"released,omitempty"`
 	// Unseen lists what the plugin could not read.
@@ -80,6 +87,18 @@ func ScheduleOf(s schedule.Schedule, now time.Time) Schedule {
 // WriteText writes the report for people.
 func (r Report) WriteText(out io.Writer, now time.Time) error {
 	w := text.NewWriter(out)
+	if !r.Continued {
+		r.writePolicy(w, now)
+	}
+	if !r.Offline {
+		w.List("Not seen", r.Unseen)
+		r.writeWorkloads(w)
+		r.writeTrials(w)
+	}
+	return w.Err()
+}
+
+func (r Report) writePolicy(w *text.Writer, now time.Time) {
 	does := "is valid, and would be new"
 	switch {
 	case r.Offline:
@@ -87,7 +106,11 @@ func (r Report) WriteText(out io.Writer, now time.Time) error {
 	case r.Replaces:
 		does = "is valid, and would replace the one of that name"
 	}
-	w.Line("KickPolicy %s of namespace %s %s", r.Policy, r.Namespace, does)
+	if r.Cluster {
+		w.Line("ClusterKickPolicy %s %s", r.Policy, does)
+	} else {
+		w.Line("KickPolicy %s of namespace %s %s", r.Policy, r.Namespace, does)
+	}
 	switch r.Force {
 	case "Suspended":
 		w.Line("It is suspended: changes are seen, and restarts wait.")
@@ -101,12 +124,6 @@ func (r Report) WriteText(out io.Writer, now time.Time) error {
 	for _, warning := range r.Warnings {
 		w.Line("Warning: %s", warning)
 	}
-	if r.Offline {
-		return w.Err()
-	}
-	w.List("Not seen", r.Unseen)
-	r.writeWorkloads(w)
-	return w.Err()
 }
 
 func (s Schedule) text(now time.Time) string {
@@ -125,10 +142,17 @@ func (s Schedule) text(now time.Time) string {
 }
 
 func (r Report) writeWorkloads(w *text.Writer) {
+	would, where := "manage", ""
+	if r.OnlyRestrains {
+		would = "restrain"
+	}
+	if r.Cluster && r.Namespace != "" {
+		where = " in namespace " + r.Namespace
+	}
 	if len(r.Workloads) == 0 {
-		w.Line("\nIt selects no workload that is there now.")
+		w.Line("\nIt selects no workload that is there now%s.", where)
 	} else {
-		w.Line("\nWorkloads it would manage: %d", len(r.Workloads))
+		w.Line("\nWorkloads it would %s%s: %d", would, where, len(r.Workloads))
 		w.Table(func(row func(cells ...string)) {
 			row("  WORKLOAD", "PODS", "AT ONCE", "OTHER POLICIES", "SOURCES THAT COUNT")
 			for _, workload := range r.Workloads {

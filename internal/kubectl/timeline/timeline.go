@@ -152,6 +152,7 @@ func (l *Lane) addStatus(r *v1alpha1.KickRequest, now time.Time) {
 	if current := status.CurrentRollout; current != nil && current.Draft == nil && len(status.History) == 0 {
 		l.restart(status, current, now) // An older version of KICK kept only this restart.
 	}
+	l.markCanary(status.CurrentRollout)
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	if ready == nil {
 		return
@@ -196,6 +197,16 @@ func (l *Lane) has(kind Kind, at time.Time) bool {
 	return slices.ContainsFunc(l.Items, func(item Item) bool {
 		return item.Kind == kind && item.From.Sub(at).Abs() < near
 	})
+}
+
+// markCanary says of the last restart that others waited for it.
+func (l *Lane) markCanary(current *v1alpha1.Rollout) {
+	for i := range slices.Backward(l.Items) {
+		if item := &l.Items[i]; item.Kind == Stamp && current != nil && current.Issued && current.Canary != "" {
+			item.Text += "; it " + current.Canary
+			return
+		}
+	}
 }
 
 func (l *Lane) restart(status *v1alpha1.KickRequestStatus, current *v1alpha1.Rollout, now time.Time) {

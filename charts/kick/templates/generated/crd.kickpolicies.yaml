@@ -246,6 +246,25 @@ spec:
                 default: {}
                 description: restart sets the pace of restarts.
                 properties:
+                  canary:
+                    description: |-
+                      canary is how many of the workloads that a change concerns restart first. The others follow when those have succeeded, and wait
+                      if one fails. The label kick.dev/canary: "true" puts a workload first. Otherwise KICK prefers Deployments with a rolling update,
+                      and then workloads with few Pods. By default all workloads restart at once.
+
+                      Example: 1
+                    format: int32
+                    maximum: 2147483647
+                    minimum: 0
+                    type: integer
+                  disruptionBudgets:
+                    description: |-
+                      disruptionBudgets says whether restarts respect the PodDisruptionBudgets of their Pods. With Respect, the default, a restart waits
+                      while a budget has no room because Pods are missing, and the workloads of one budget restart one at a time.
+                    enum:
+                    - Respect
+                    - Ignore
+                    type: string
                   maxConcurrent:
                     description: |-
                       maxConcurrent is how many workloads of the policy may restart at the same time. A restart counts from its stamp until its
@@ -320,6 +339,19 @@ spec:
                 description: schedule says when restarts may run. Without windows
                   they may run at any time.
                 properties:
+                  expiry:
+                    description: |-
+                      expiry lets a restart pass the closed windows of this policy so long before the certificate ends that the Pods run on. It applies
+                      if the key tls.crt of a source holds a certificate that ends later. By default KICK only warns.
+
+                      Example: 24h
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write numbers with the units w, d, h, m or s, such
+                        as 90s, 2h 30m or 1d
+                      rule: self.matches('^ *(0|([0-9]+([.][0-9]+)? *(ms?|(?i:[wdhs]|(week|day|hour|hr|minute|min|second|sec)s?))
+                        *)+)$')
                   windows:
                     description: |-
                       windows permit or forbid restarts while they are active. As soon as one Allow window is listed, restarts may run

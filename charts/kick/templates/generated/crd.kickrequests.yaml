@@ -99,7 +99,8 @@ spec:
                 properties:
                   override:
                     description: |-
-                      override lets the restart pass closed windows and GitOps checks. The user needs the verb override on kickrequests. KICK ignores
+                      override lets the restart pass closed windows, GitOps checks, disruption budgets and canaries.
+                      The user needs the verb override on kickrequests. KICK ignores
                       the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
                       concurrent restarts still apply.
                     type: boolean
@@ -126,6 +127,30 @@ spec:
                 required:
                 - requestedAt
                 - requestedBy
+                type: object
+              proceed:
+                description: proceed lets the workloads go on that wait for this one
+                  as their canary. kubectl kick proceed sets it.
+                properties:
+                  override:
+                    description: override is needed where a ClusterKickPolicy asks
+                      for the canary. The user needs the verb override on kickrequests.
+                    type: boolean
+                  requestedBy:
+                    description: requestedBy is the name of the user who says so.
+                      The webhook refuses any other name.
+                    maxLength: 512
+                    minLength: 1
+                    type: string
+                  stamp:
+                    description: stamp names the restart, as status.currentRollout.stamp
+                      does. A later restart counts again.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                required:
+                - requestedBy
+                - stamp
                 type: object
               targetRef:
                 description: targetRef is the workload, in the request's own namespace.
@@ -213,6 +238,30 @@ spec:
                 description: causesOmitted counts the causes beyond those listed.
                 format: int32
                 type: integer
+              certificate:
+                description: certificate is the certificate that the stale Pods run
+                  on, while windows may keep a renewed one from them.
+                properties:
+                  endsAt:
+                    description: endsAt is the end of the certificate's validity.
+                    format: date-time
+                    type: string
+                  kind:
+                    description: kind of the source.
+                    type: string
+                  name:
+                    description: name of the source.
+                    type: string
+                  warnedAt:
+                    description: warnedAt is when KICK found that the certificate
+                      ends before the schedule opens.
+                    format: date-time
+                    type: string
+                required:
+                - endsAt
+                - kind
+                - name
+                type: object
               completedAt:
                 description: |-
                   completedAt is when the request ended. KICK deletes the request after --request-ttl, or after --history-ttl if it has a history.
@@ -289,6 +338,10 @@ spec:
                       because somebody removed it.
                     format: int32
                     type: integer
+                  canary:
+                    description: canary says for which change this restart goes first,
+                      and why. It is empty if no workload waits for it.
+                    type: string
                   covers:
                     description: covers lists the newest 256 changes that KICK knew
                       when it decided. The Pods of this rollout carry at least this
@@ -358,7 +411,8 @@ spec:
                         properties:
                           override:
                             description: |-
-                              override lets the restart pass closed windows and GitOps checks. The user needs the verb override on kickrequests. KICK ignores
+                              override lets the restart pass closed windows, GitOps checks, disruption budgets and canaries.
+                              The user needs the verb override on kickrequests. KICK ignores
                               the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
                               concurrent restarts still apply.
                             type: boolean
@@ -509,9 +563,21 @@ spec:
                   gate says what holds the restart back, while the phase is WaitingForGate, WaitingForOwner or
                   WaitingForApplicationSync.
                 properties:
+                  canary:
+                    description: canary is the workload that the restart waits for,
+                      such as deployment/web.
+                    type: string
                   message:
                     description: message explains the wait.
                     type: string
+                  policies:
+                    description: |-
+                      policies names the policies that hold the restart, each with its kind, such as ClusterKickPolicy/freeze. For a limit on
+                      concurrent restarts, the message names the policy.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   reason:
                     description: reason is the first check that blocks, also shown
                       by the conditions.
@@ -544,7 +610,8 @@ spec:
                       properties:
                         override:
                           description: |-
-                            override lets the restart pass closed windows and GitOps checks. The user needs the verb override on kickrequests. KICK ignores
+                            override lets the restart pass closed windows, GitOps checks, disruption budgets and canaries.
+                            The user needs the verb override on kickrequests. KICK ignores
                             the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
                             concurrent restarts still apply.
                           type: boolean

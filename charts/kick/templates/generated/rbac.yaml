@@ -107,6 +107,13 @@
   - kickrequests/status
   verbs:
   - update
+- apiGroups:
+  - policy
+  resources:
+  - poddisruptionbudgets
+  verbs:
+  - list
+  - watch
 {{- include "kick.gitOpsRules" . | nindent 0 }}
 {{- end }}
 {{- if not .Values.watchNamespaces }}
@@ -119,6 +126,14 @@ metadata:
     {{- include "kick.labels" . | nindent 4 }}
 rules:
 {{- include "kick.watchedRules" . | nindent 0 }}
+- apiGroups:
+  - ""
+  resources:
+  - namespaces
+  verbs:
+  - get
+  - list
+  - watch
 - apiGroups:
   - ""
   resources:
@@ -145,6 +160,20 @@ rules:
   - subjectaccessreviews
   verbs:
   - create
+- apiGroups:
+  - kick.dev
+  resources:
+  - clusterkickpolicies
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - kick.dev
+  resources:
+  - clusterkickpolicies/status
+  verbs:
+  - patch
 {{- end }}
 {{- if not .Values.watchNamespaces }}
 ---

@@ -177,6 +177,7 @@ webhooks:
     - UPDATE
     resources:
     - kickpolicies
+    - clusterkickpolicies
   sideEffects: None
   timeoutSeconds: 5
   {{- if .Values.watchNamespaces }}

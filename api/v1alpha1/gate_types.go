@@ -1,0 +1,89 @@
+package v1alpha1
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// Gate describes the check that holds a restart back.
+type Gate struct {
+	// reason is the first check that blocks, also shown by the conditions.
+	//
+	// +required
+	Reason string `json:"reason"`
+
+	// message explains the wait.
+	//
+	// +optional
+	Message string `json:"message,omitempty"`
+
+	// requeueAt is the next instant at which the schedules of all policies are open, RFC 3339 in the time zone of the
+	// window that decides it. Absent when the gate does not wait for an instant.
+	//
+	// +optional
+	RequeueAt string `json:"requeueAt,omitempty"`
+
+	// policies names the policies that hold the restart, each with its kind, such as ClusterKickPolicy/freeze. For a limit on
+	// concurrent restarts, the message names the policy.
+	//
+	// +optional
+	// +listType=atomic
+	Policies []string `json:"policies,omitempty"`
+
+	// canary is the workload that the restart waits for, such as deployment/web.
+	//
+	// +optional
+	Canary string `json:"canary,omitempty"`
+}
+
+// Proceed is a person's word that one restart of a canary holds no other workload back.
+type Proceed struct {
+	// stamp names the restart, as status.currentRollout.stamp does. A later restart counts again.
+	//
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=64
+	Stamp string `json:"stamp"`
+
+	// requestedBy is the name of the user who says so. The webhook refuses any other name.
+	//
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=512
+	RequestedBy string `json:"requestedBy"`
+
+	// override is needed where a ClusterKickPolicy asks for the canary. The user needs the verb override on kickrequests.
+	//
+	// +optional
+	Override bool `json:"override,omitempty"`
+}
+
+// RunningCertificate is the certificate that Pods read from the key tls.crt of a source.
+type RunningCertificate struct {
+	// kind of the source.
+	//
+	// +required
+	Kind SourceKind `json:"kind"`
+
+	// name of the source.
+	//
+	// +required
+	Name string `json:"name"`
+
+	// endsAt is the end of the certificate's validity.
+	//
+	// +required
+	EndsAt metav1.Time `json:"endsAt"`
+
+	// warnedAt is when KICK found that the certificate ends before the schedule opens.
+	//
+	// +optional
+	WarnedAt *metav1.MicroTime `json:"warnedAt,omitempty"`
+}
+
+// CertificateWarnedAt is when KICK found that the running certificate ends before the schedule opens, nil if it has not.
+func (s *KickRequestStatus) CertificateWarnedAt() *metav1.MicroTime {
+	if s.Certificate == nil {
+		return nil
+	}
+	return s.Certificate.WarnedAt
+}

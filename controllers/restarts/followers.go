@@ -1,0 +1,60 @@
+package restarts
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/canary"
+)
+
+// followPause collects the steps of a canary, since each follower looks at all its peers.
+const followPause = 500 * time.Millisecond
+
+// followers knows which workloads to wake when a canary moves. No decision rests on it. The zero value is ready for use.
+type followers struct {
+	mu sync.Mutex
+	// awaited holds the canaries of each waiting workload. It holds nil while the workload decides, when any peer may turn out to be one.
+	awaited map[workload.Key][]canary.Peer
+}
+
+// follow notes the canaries of a workload.
+func (f *followers) follow(key workload.Key, canaries []canary.Peer) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.awaited == nil {
+		f.awaited = map[workload.Key][]canary.Peer{}
+	}
+	f.awaited[key] = canaries
+}
+
+// leave forgets the canaries of a workload and returns them.
+func (f *followers) leave(key workload.Key) []canary.Peer {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	canaries := f.awaited[key]
+	delete(f.awaited, key)
+	return canaries
+}
+
+// after ends the pass over a workload, and lists the workloads that may be waiting for it. A workload that still waits for the same
+// canaries as before has no news for anybody.
+func (f *followers) after(key workload.Key, before []canary.Peer) (waiting []workload.Key) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.awaited[key] == nil {
+		delete(f.awaited, key)
+	} else if slices.Equal(before, f.awaited[key]) {
+		return nil
+	}
+	isIt := func(c canary.Peer) bool { return c.ID == key.ID() }
+	for follower, canaries := range f.awaited {
+		if follower.Namespace == key.Namespace && (canaries == nil || slices.ContainsFunc(canaries, isIt)) {
+			waiting = append(waiting, follower)
+		}
+	}
+	slices.SortFunc(waiting, func(a, b workload.Key) int { return strings.Compare(a.String(), b.String()) })
+	return waiting
+}

@@ -1,0 +1,116 @@
+package facts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// +kubebuilder:rbac:groups=kick.dev,resources=clusterkickpolicies,verbs=get;list;watch
+// +kubebuilder:rbac:groups="",resources=namespaces,verbs=get;list;watch
+
+// ClusterWide reports whether KICK works in all namespaces. Otherwise it has no cluster-wide rights, and no cluster policy applies.
+func (s *Scopes) ClusterWide() bool { return s.Watched == nil }
+
+// PolicyObjects returns an empty object of each kind that Policies reads, for watches.
+func (s *Scopes) PolicyObjects() []client.Object {
+	if !s.ClusterWide() {
+		return []client.Object{&v1alpha1.KickPolicy{}}
+	}
+	return []client.Object{&v1alpha1.KickPolicy{}, &v1alpha1.ClusterKickPolicy{}, &corev1.Namespace{}}
+}
+
+// Reach returns the namespace whose policies depend on one of the PolicyObjects, empty for all namespaces.
+func Reach(object client.Object) string {
+	if _, is := object.(*corev1.Namespace); is {
+		return object.GetName()
+	}
+	return object.GetNamespace()
+}
+
+// Policies returns the policies of both kinds that apply in a namespace, parsed.
+func (s *Scopes) Policies(ctx context.Context, namespace string) ([]policy.Policy, error) {
+	if namespace == s.Reserved {
+		return nil, nil
+	}
+	stored, err := s.Stored(ctx, namespace)
+	var own labels.Set
+	if slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool { return p.PolicyKind() == v1alpha1.KindClusterPolicy }) {
+		own, err = s.namespaceLabels(ctx, namespace)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var policies []policy.Policy
+	for _, object := range stored {
+		if parsed, _ := policy.Parse(object); !parsed.Cluster || parsed.SelectsNamespace(own) { // The policy controller reports the faults.
+			policies = append(policies, parsed)
+		}
+	}
+	return policies, nil
+}
+
+// Stored returns the KickPolicies of a namespace, or of all, and then every ClusterKickPolicy. They must not be modified.
+func (s *Scopes) Stored(ctx context.Context, namespace string) (stored []v1alpha1.Policy, err error) {
+	var own v1alpha1.KickPolicyList
+	if err := s.Cache.List(ctx, &own, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list the policies: %w", err)
+	}
+	for i := range own.Items {
+		stored = append(stored, &own.Items[i])
+	}
+	if !s.ClusterWide() {
+		return stored, nil
+	}
+	var cluster v1alpha1.ClusterKickPolicyList
+	if err := s.Cache.List(ctx, &cluster, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list the cluster policies: %w", err)
+	}
+	for i := range cluster.Items {
+		stored = append(stored, &cluster.Items[i])
+	}
+	return stored, nil
+}
+
+// NamespacesOf lists the namespaces of a policy in order: the one that a KickPolicy is in, or those that a ClusterKickPolicy selects.
+func (s *Scopes) NamespacesOf(ctx context.Context, object v1alpha1.Policy) (names []string, err error) {
+	parsed, _ := policy.Parse(object)
+	switch {
+	case !parsed.Cluster:
+		return []string{object.GetNamespace()}, nil
+	case !s.ClusterWide():
+		return nil, nil
+	}
+	var list corev1.NamespaceList
+	if err := s.Cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list the namespaces: %w", err)
+	}
+	for i := range list.Items {
+		if namespace := &list.Items[i]; namespace.Name != s.Reserved && parsed.SelectsNamespace(labels.Set(namespace.Labels)) {
+			names = append(names, namespace.Name)
+		}
+	}
+	slices.Sort(names)
+	return names, nil
+}
+
+// namespaceLabels asks the API server if the cache lacks the namespace. A freeze then holds there from the first moment.
+func (s *Scopes) namespaceLabels(ctx context.Context, name string) (labels.Set, error) {
+	var namespace corev1.Namespace
+	err := s.Cache.Get(ctx, client.ObjectKey{Name: name}, &namespace)
+	if apierrors.IsNotFound(err) {
+		err = s.Workloads.Live.Get(ctx, client.ObjectKey{Name: name}, &namespace)
+	}
+	if client.IgnoreNotFound(err) != nil {
+		return nil, fmt.Errorf("get the labels of namespace %s: %w", name, err)
+	}
+	return namespace.Labels, nil
+}

@@ -1,0 +1,167 @@
+// Package canary decides which workloads try a change first, and whether the others may follow. The answer follows from the
+// workloads and their requests alone, so a new leader gives the same one.
+package canary
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// ID names a workload within its namespace.
+type ID struct {
+	Kind v1alpha1.WorkloadKind
+	Name string
+}
+
+// String is the name that kubectl accepts, such as deployment/web.
+func (id ID) String() string { return strings.ToLower(string(id.Kind)) + "/" + id.Name }
+
+// State is how far a workload has come with one change.
+type State int
+
+// The states.
+const (
+	// Aside: the workload needs no restart for the change, or runs no Pod that could try it.
+	Aside State = iota
+	// Held: the workload needs a restart and cannot have it soon.
+	Held
+	// Due: the workload is about to ask for its restart.
+	Due
+	// Trying: the restart is under way.
+	Trying
+	// Failed: the restart did not complete, or was rolled back.
+	Failed
+	// Passed: the restart is complete, or a person lets the others go on.
+	Passed
+)
+
+// Peer is one of the workloads that a change concerns.
+type Peer struct {
+	ID
+	State State
+	// TriedAt is when its restart was decided, zero before.
+	TriedAt time.Time
+	// Labelled is true if the workload has the label of a canary.
+	Labelled bool
+	// Surges is true if old Pods keep serving until new Pods are ready.
+	Surges   bool
+	Replicas int32
+}
+
+// Choose returns up to n canaries. A held workload is one only by its label, since it would keep the change from all others.
+func Choose(peers []Peer, n int) []Peer {
+	fit := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return p.State == Aside || p.State == Held && !p.Labelled })
+	slices.SortFunc(fit, func(a, b Peer) int {
+		return cmp.Or(
+			trueFirst(a.Labelled, b.Labelled),
+			trueFirst(a.tried(), b.tried()), a.TriedAt.Compare(b.TriedAt), // A choice holds once it is acted on.
+			trueFirst(a.Surges, b.Surges), cmp.Compare(a.Replicas, b.Replicas),
+			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
+	})
+	return fit[:min(n, len(fit))]
+}
+
+func (p Peer) tried() bool { return p.State >= Trying }
+
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	default:
+		return 1
+	}
+}
+
+// Why says what made a peer a canary.
+func (p Peer) Why() string {
+	if p.Labelled {
+		return "it has the label " + v1alpha1.CanaryLabel
+	}
+	return "it risks the fewest Pods of the workloads that can restart"
+}
+
+// Trial is one change with all workloads that it concerns.
+type Trial struct {
+	Source deps.Source
+	Peers  []Peer
+}
+
+// Lead is a change that a workload tries first.
+type Lead struct {
+	Source deps.Source
+	Why    string
+	// Places counts the canaries of the change that have yet to begin, including this one.
+	Places int
+	// Followers counts the workloads that wait.
+	Followers int
+}
+
+// Verdict is the place of one workload in the trials of all changes that its restart brings.
+type Verdict struct {
+	Leads []Lead
+	// Awaited are the canaries that have not passed, failed ones first. The first tries the change of Source.
+	Awaited []Peer
+	Source  deps.Source
+}
+
+// Judge returns the place of a workload that is ready to restart, with n canaries for each change. All trials rank workloads in the
+// same way, so no two workloads wait for each other to begin.
+func Judge(self ID, trials []Trial, n int) Verdict {
+	var verdict Verdict
+	for _, trial := range trials {
+		canaries := Choose(trial.Peers, n)
+		failed := slices.ContainsFunc(canaries, func(p Peer) bool { return p.State == Failed })
+		if i := slices.IndexFunc(canaries, func(p Peer) bool { return p.ID == self }); i >= 0 && (!failed || canaries[i].tried()) {
+			lead := Lead{Source: trial.Source, Why: canaries[i].Why(), Places: max(1, untried(canaries))}
+			lead.Followers = untried(trial.Peers) - untried(canaries)
+			verdict.Leads = append(verdict.Leads, lead)
+			continue
+		}
+		for _, canary := range canaries {
+			if canary.ID != self {
+				verdict.await(canary, trial.Source)
+			}
+		}
+	}
+	return verdict
+}
+
+func untried(peers []Peer) (n int) {
+	for _, p := range peers {
+		if p.State == Held || p.State == Due {
+			n++
+		}
+	}
+	return n
+}
+
+func (v *Verdict) await(canary Peer, source deps.Source) {
+	switch {
+	case canary.State == Passed:
+	case len(v.Awaited) == 0 || canary.State == Failed && !v.Failed():
+		v.Awaited, v.Source = slices.Insert(v.Awaited, 0, canary), source
+	default:
+		v.Awaited = append(v.Awaited, canary)
+	}
+}
+
+// Failed reports whether an awaited canary has failed.
+func (v *Verdict) Failed() bool { return len(v.Awaited) > 0 && v.Awaited[0].State == Failed }
+
+// Role says for which change other workloads wait for this one, empty if none does.
+func (v *Verdict) Role() string {
+	for _, lead := range v.Leads {
+		if lead.Followers > 0 {
+			return fmt.Sprintf("goes first with the change of %s %s, because %s", lead.Source.Kind, lead.Source.Name, lead.Why)
+		}
+	}
+	return ""
+}

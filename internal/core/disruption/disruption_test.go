@@ -1,0 +1,57 @@
+package disruption
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+var db = deps.Source{Kind: "Secret", Name: "db"}
+
+func TestWhenABudgetHoldsARestart(t *testing.T) {
+	up, down, foreign := Pod{Ready: true}, Pod{Name: "own", Own: true}, Pod{Name: "foreign"}
+	awaiting := func(pod Pod, source deps.Source) Pod { pod.Awaits = []deps.Source{source}; return pod }
+	healthy, degraded := rollout.State{Available: true}, rollout.State{Available: true, Missing: 1}
+	halfway := rollout.State{Available: true, Missing: 2, Progress: rollout.Progress{Replaced: 1, Remaining: 2}}
+	for name, tc := range map[string]struct {
+		demanded int
+		pods     []Pod
+		workload rollout.State
+		because  string
+	}{
+		"room":                         {2, []Pod{up, up, up}, healthy, ""},
+		"room beside a missing Pod":    {1, []Pod{up, up, down}, degraded, ""},
+		"never any room":               {3, []Pod{up, up, up}, healthy, ""},
+		"an evicted Pod lies around":   {2, []Pod{up, up, {Finished: true}}, healthy, ""},
+		"a member is down":             {2, []Pod{up, up, down}, degraded, "Pod own is not ready"},
+		"a neighbour is down":          {2, []Pod{up, up, foreign}, healthy, "Pod foreign is not ready"},
+		"a member is gone":             {2, []Pod{up, up}, healthy, "only 2 of 3 Pods exist"},
+		"not counted yet":              {uncounted, []Pod{up, up, foreign}, healthy, "Pod foreign is not ready"},
+		"down for want of the change":  {2, []Pod{up, up, awaiting(down, db)}, degraded, ""},
+		"down for another source":      {2, []Pod{up, up, awaiting(down, deps.Source{Name: "mail"})}, degraded, "Pod own is not ready"},
+		"the neighbour needs the cure": {2, []Pod{up, up, awaiting(foreign, db)}, healthy, "Pod foreign is not ready"},
+		"the cure helps only one":      {2, []Pod{up, awaiting(down, db), foreign}, degraded, "Pod own and 1 more are not ready"},
+		"stuck on bad content":         {2, []Pod{up, up, down}, halfway, ""},
+		"nothing left to lose":         {2, []Pod{up, up, down}, rollout.State{Missing: 1}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			budget := Budget{Name: "quorum", Expected: 3, Healthy: 2, Demanded: tc.demanded, Pods: tc.pods}
+			if _, because, _ := strings.Cut(Hold([]Budget{budget}, tc.workload, []deps.Source{db}), "because "); because != tc.because {
+				t.Errorf("held because %q, want %q", because, tc.because)
+			}
+		})
+	}
+}
+
+func TestTheKubeletBlamesASourceByKindAndName(t *testing.T) {
+	for message, want := range map[string]bool{
+		`secret "db" not found`: true, "couldn't find key password in Secret shop/db": true,
+		`configmap "db" not found`: false, "couldn't find key db in Secret shop/db-old": false,
+	} {
+		if got := blames(message, "shop", db); got != want {
+			t.Errorf("%s: %v", message, got)
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package policy
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// described makes a policy from words such as "suspended cluster". A freeze is a cluster policy without discovery.
+func described(words string) Policy {
+	has := func(word string) bool { return strings.Contains(words, word) }
+	spec := v1alpha1.ClusterKickPolicySpec{Suspend: has("suspended"), DryRun: has("dry")}
+	if !has("freeze") {
+		spec.Discovery = &v1alpha1.Discovery{}
+	}
+	cluster := &v1alpha1.ClusterKickPolicy{Spec: spec}
+	parsed, _ := Parse(cluster)
+	if has("own") {
+		parsed, _ = Parse(&v1alpha1.KickPolicy{Spec: *cluster.Terms()})
+	}
+	parsed.Name = words
+	return parsed
+}
+
+func TestHowBothKindsOfPolicyCombine(t *testing.T) {
+	for _, tc := range []struct {
+		given, apply   string
+		suspended, dry bool
+	}{
+		{"freeze", "", false, false},
+		{"cluster", "cluster", false, false},
+		{"cluster,freeze", "cluster,freeze", false, false},
+		{"freeze,own", "freeze,own", false, false},
+		{"freeze,own dry", "freeze,own dry", false, true},
+		{"freeze,own suspended", "freeze,own suspended", true, false},
+		{"freeze dry,own", "own", false, false},
+		{"freeze suspended,own", "freeze suspended,own", true, false},
+		{"cluster,own", "cluster,own", false, false},
+		{"cluster,own dry", "cluster", false, false},
+		{"cluster,own suspended", "cluster", false, false},
+		{"cluster dry,own", "own", false, false},
+		{"cluster suspended,own", "cluster suspended,own", true, false},
+	} {
+		var policies []Policy
+		for words := range strings.SplitSeq(tc.given, ",") {
+			policies = append(policies, described(words))
+		}
+		for range 2 {
+			scope := ScopeOf(policies, labels.Set{})
+			if strings.Join(scope.Names(), ",") != tc.apply || scope.Suspended() != tc.suspended || scope.DryRun() != tc.dry {
+				t.Errorf("of %s apply %v (suspended: %v, dry: %v)", tc.given, scope.Names(), scope.Suspended(), scope.DryRun())
+			}
+			slices.Reverse(policies)
+		}
+	}
+}
+
+func TestAFreezeMakesNoFurtherChangeCount(t *testing.T) {
+	own := described("own")
+	own.ByKey, own.dependencies = true, labels.SelectorFromSet(labels.Set{"tier": "db"})
+	scope := ScopeOf([]Policy{described("freeze"), own}, labels.Set{})
+	if scope.AdmitsSource(labels.Set{}) || !scope.ByKey(labels.Set{"tier": "db"}) {
+		t.Error("the freeze widens what the policy of the namespace covers")
+	}
+}

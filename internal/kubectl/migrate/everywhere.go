@@ -1,0 +1,88 @@
+package migrate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/text"
+)
+
+func (r *Reloader) restartsEverything() bool {
+	return r.AutoReloadAll && r.Only == nil && r.WebhookURL == "" && len(r.IgnoredSources) == 0
+}
+
+// foldIntoOne replaces the policies of all ordinary namespaces by one cluster policy, which also covers future namespaces.
+// A namespace with exceptions keeps its own policies.
+func (m *Migration) foldIntoOne(c Cluster, workloads map[string][]Workload) {
+	r := &c.Reloaders[0]
+	namespaces, expressible := labelSelector(r.namespaces)
+	if !expressible {
+		return
+	}
+	ordinary, excluded := terms{rest: true, sources: r.sourceSelector()}, slices.Clone(r.IgnoredNamespaces)
+	folded := map[string]bool{}
+	for name, all := range workloads {
+		here := c.namespace(name)
+		if name == c.Reserved || here.labelled && r.SelectsNamespaces() && !r.namespaces.Matches(here.labels) {
+			continue
+		}
+		folded[name] = !slices.ContainsFunc(all, func(w Workload) bool { return w.restartable() && here.judge(w).terms != ordinary })
+		if !folded[name] {
+			excluded = append(excluded, name)
+		}
+	}
+	m.dropPolicies(folded)
+	m.Everywhere = &v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{
+		NamespaceSelector: except(namespaces, excluded), Discovery: &ordinary.policy("").Spec.Discovery,
+	}}
+	m.Everywhere.Name = freeName(c.ClusterPolicies)
+}
+
+func (m *Migration) dropPolicies(of map[string]bool) {
+	for i := range m.Plans {
+		if of[m.Plans[i].Namespace] {
+			m.Plans[i].Policies = nil
+		}
+	}
+	m.Plans = slices.DeleteFunc(m.Plans, func(p Plan) bool { return len(p.Policies)+len(p.Labels)+len(p.Gaps) == 0 })
+}
+
+// except narrows a selector of namespaces, which is nil for all.
+func except(selector *metav1.LabelSelector, names []string) metav1.LabelSelector {
+	narrowed := *cmp.Or(selector, &metav1.LabelSelector{})
+	if slices.Sort(names); len(names) > 0 {
+		notIn := requirement(corev1.LabelMetadataName, metav1.LabelSelectorOpNotIn, slices.Compact(names))
+		narrowed.MatchExpressions = append(narrowed.MatchExpressions, notIn.MatchExpressions...)
+	}
+	return narrowed
+}
+
+// freeName never names an existing policy, which would lose its windows.
+func freeName(existing []v1alpha1.ClusterKickPolicy) string {
+	name := "reload"
+	for n := 2; slices.ContainsFunc(existing, func(p v1alpha1.ClusterKickPolicy) bool { return p.Name == name }); n++ {
+		name = fmt.Sprintf("reload-%d", n)
+	}
+	return name
+}
+
+func writeEverywhere(w *text.Writer, object *v1alpha1.ClusterKickPolicy) error {
+	encoded, err := yaml.Marshal(map[string]any{
+		"apiVersion": v1alpha1.GroupVersion.String(), "kind": v1alpha1.KindClusterPolicy,
+		"metadata": map[string]any{"name": object.Name}, "spec": object.Spec,
+	})
+	if err != nil {
+		return fmt.Errorf("encode the cluster policy: %w", err)
+	}
+	w.Line("---")
+	comment(w, "", "Takes the place of Reloader for every workload of the selected namespaces, including future ones")
+	w.Line("%s\n", strings.TrimSuffix(string(encoded), "\n"))
+	return nil
+}

@@ -1,0 +1,66 @@
+package kubectl
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/budget"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/source"
+)
+
+// scopes reads policies and what they select, as the installed KICK does.
+func (s *session) scopes(installed *installation) *facts.Scopes {
+	return &facts.Scopes{
+		Cache: &policyReader{Reader: s.client}, Workloads: s.workloads(), Sources: &source.Reader{Cache: s.client, Live: s.client},
+		Budgets: budget.Reader{Client: s.client}, Reserved: s.kickNamespace, Watched: installed.watched(),
+	}
+}
+
+// policyReader serves the policies that the user may see. The user may lack all rights outside one namespace.
+type policyReader struct {
+	client.Reader
+	// tried is a policy to serve as if it were stored, nil for none.
+	tried v1alpha1.Policy
+	// unseen says what was left out, empty for nothing.
+	unseen string
+}
+
+// Get implements client.Reader.
+func (r *policyReader) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+	err := r.Reader.Get(ctx, key, object, options...)
+	if _, is := object.(*corev1.Namespace); is && apierrors.IsForbidden(err) {
+		r.unseen = "the labels of the namespace, by which ClusterKickPolicies select it: you may not get the namespace"
+		object.SetLabels(map[string]string{corev1.LabelMetadataName: key.Name})
+		return nil
+	}
+	return err
+}
+
+// List implements client.Reader.
+func (r *policyReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	err := r.Reader.List(ctx, list, options...)
+	switch list := list.(type) {
+	case *v1alpha1.KickPolicyList:
+		if tried, is := r.tried.(*v1alpha1.KickPolicy); is {
+			list.Items = append(slices.DeleteFunc(list.Items, func(p v1alpha1.KickPolicy) bool { return p.Name == tried.Name }), *tried)
+		}
+	case *v1alpha1.ClusterKickPolicyList:
+		if tried, is := r.tried.(*v1alpha1.ClusterKickPolicy); is {
+			list.Items = append(slices.DeleteFunc(list.Items, func(p v1alpha1.ClusterKickPolicy) bool { return p.Name == tried.Name }), *tried)
+		}
+		if apierrors.IsForbidden(err) {
+			r.unseen, err = "ClusterKickPolicies: you may not list them, so KICK may know more policies than are shown", nil
+		}
+		if meta.IsNoMatchError(err) { // The installed KICK is older than the plugin.
+			err = nil
+		}
+	}
+	return err
+}

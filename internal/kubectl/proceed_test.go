@@ -1,0 +1,30 @@
+package kubectl
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
+	of := func(name string, status v1alpha1.KickRequestStatus) v1alpha1.KickRequest {
+		return v1alpha1.KickRequest{Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name}}, Status: status}
+	}
+	behind := func(canary, policy string) v1alpha1.KickRequestStatus {
+		return v1alpha1.KickRequestStatus{Gate: &v1alpha1.Gate{Canary: "deployment/" + canary, Policies: []string{policy}}}
+	}
+	last := &v1alpha1.Rollout{Stamp: "then"}
+	requests := []v1alpha1.KickRequest{
+		of("failed", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseFailed, CurrentRollout: last}), of("a", behind("failed", "ClusterKickPolicy/p")),
+		of("frozen", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, CurrentRollout: last}), of("b", behind("frozen", "KickPolicy/p")),
+	}
+	for name, want := range map[string]string{"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not begun"} {
+		if _, _, err := trialOf(requests, "deployment/"+name, false); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", name, err, want)
+		}
+	}
+	if canary, followers, err := trialOf(requests, "deployment/a", true); err != nil || canary != &requests[0] || len(followers) != 1 {
+		t.Errorf("with --override: %v, %d followers, %v", canary, len(followers), err)
+	}
+}

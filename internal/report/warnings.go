@@ -1,0 +1,26 @@
+package report
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// Reasons of warnings on a workload.
+const (
+	EventCertificateEndsFirst = "CertificateEndsFirst"
+	EventBudgetsUnseen        = "DisruptionBudgetsUnseen"
+)
+
+// CertificateEndsFirst says that the certificate of the Pods ends before the schedule opens.
+func (e *Events) CertificateEndsFirst(workload runtime.Object, request *v1alpha1.KickRequest) {
+	e.Recorder.Eventf(workload, request, corev1.EventTypeWarning, EventCertificateEndsFirst, actionEvaluate,
+		"%s", note(request.Status.Ready().Message))
+}
+
+// BudgetsUnseen says that a restart could not ask its PodDisruptionBudgets.
+func (e *Events) BudgetsUnseen(workload runtime.Object, request *v1alpha1.KickRequest) {
+	e.Recorder.Eventf(workload, request, corev1.EventTypeWarning, EventBudgetsUnseen, actionRestart,
+		"restarting without regard to PodDisruptionBudgets: KICK may not list and watch poddisruptionbudgets.policy")
+}

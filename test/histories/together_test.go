@@ -1,0 +1,172 @@
+package histories
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/labels"
+	"pgregory.net/rapid"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/request"
+)
+
+// Workloads share a Secret that is rotated and emptied, while Pods fail and leaders die. No stamp follows a canary that has not
+// passed, no stamp takes a budget below its demand, and in the end all Pods are fresh.
+func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
+	met := map[string]bool{}
+	rapid.Check(t, func(t *rapid.T) {
+		m := newNeighbours(t)
+		actions := []action{m.rotate, m.rotate, m.emptyForAWhile, m.wait, m.wait, m.wait, m.pace, m.spoil, m.losePod, m.crash, m.kill}
+		for range 40 {
+			oneOf(t, "action", actions...)(t)()
+			m.c.pass(millis(t, "pause", 0, 90, 1300, 7000, 45000))
+			m.judge.report()
+			for _, r := range m.c.objects.all("KickRequest") {
+				met[reasonOf(&r.(*v1alpha1.KickRequest).Status)] = true
+			}
+		}
+		m.settle()
+	})
+	for _, reason := range []string{
+		v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonDisruptionBudget, v1alpha1.ReasonMissingSource,
+	} {
+		if !met[reason] {
+			t.Errorf("no history had a request with the reason %s", reason)
+		}
+	}
+}
+
+// newNeighbours makes three consumers of the Secret db, with a canary, under one budget, or both.
+func newNeighbours(t *rapid.T) *machine {
+	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
+	m := &machine{judge: c.judge, c: c}
+	for _, name := range allSources {
+		c.write(name, m.fresh("a", "b"))
+	}
+	c.pass(time.Minute)
+	for i := range 3 {
+		key := workloadKey{oneOf(t, "kind", everyKind...), fmt.Sprintf("web%d", i)}
+		c.create(key, workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2, 3)}, brisk)
+	}
+	c.pass(time.Hour)
+	rules := oneOf(t, "rules", "canary", "budget", "both")
+	c.editPolicy("all", func(p *v1alpha1.KickPolicySpec) {
+		if c.budgeted = rules != "canary"; rules != "budget" {
+			p.Restart.Canary, c.judge.canaries = 1, map[int64]*workload{}
+		}
+	})
+	c.startManager(drawLatency(t), 0)
+	return m
+}
+
+func (m *machine) rotate(*rapid.T) func() { return func() { m.c.write(db, m.fresh("a", "b")) } }
+
+// emptyForAWhile removes all keys of the Secret, and gives them back. A Pod may start in between.
+func (m *machine) emptyForAWhile(t *rapid.T) func() {
+	meanwhile := oneOf(t, "meanwhile", m.losePod, m.wait)(t)
+	return func() {
+		content := m.c.sources[db].data
+		m.c.write(db, map[string]string{})
+		m.c.after(4*time.Minute, func() { m.c.write(db, content) })
+		m.c.pass(2 * time.Minute)
+		meanwhile()
+	}
+}
+
+// spoil keeps the new Pods of a workload from getting ready.
+func (m *machine) spoil(t *rapid.T) func() {
+	w := m.workload(t)
+	return func() { w.pace.stuck = true }
+}
+
+// In serves the budget of the model, if there is one. It selects all Pods and lets one be unavailable.
+func (c *cluster) In(context.Context, string) ([]disruption.Budget, error) {
+	if !c.budgeted {
+		return nil, nil
+	}
+	expected, ready := c.countPods()
+	return []disruption.Budget{{Name: "all", Selector: labels.Everything(), Expected: expected, Healthy: ready, Demanded: expected - 1}}, nil
+}
+
+func (c *cluster) countPods() (expected, ready int) {
+	for _, w := range c.workloads {
+		expected += int(w.spec.replicas)
+		for _, p := range w.live() {
+			if p.ready {
+				ready++
+			}
+		}
+	}
+	return expected, ready
+}
+
+// withinBudget checks a stamp against the budget. A workload that serves nothing, or is stuck halfway, has nothing more to lose.
+func (j *judge) withinBudget(w *workload) {
+	if !j.c.budgeted {
+		return
+	}
+	halfway := w.status.updated > 0 && w.status.updated < max(w.status.replicas, w.spec.replicas)
+	if expected, ready := j.c.countPods(); ready < expected && w.status.ready > 0 && !halfway {
+		j.fail("%s is stamped with %d of %d Pods of its budget ready", w.key, ready, expected)
+	}
+	for key := range j.c.workloads {
+		if r := j.c.objects.request(key); key != w.key && r != nil && request.Restarting(&r.Status) {
+			j.fail("%s is stamped while %s restarts under the same budget", w.key, key)
+		}
+	}
+}
+
+// behindCanary checks that the first workload to be stamped with a change of db has ended well before any other is stamped with it.
+func (j *judge) behindCanary(w *workload) {
+	if j.canaries == nil {
+		return
+	}
+	changeOf := func(r *v1alpha1.KickRequest) int64 { return r.Status.CurrentRollout.Covers[0].ChangedAt.UnixMicro() }
+	change := changeOf(j.c.objects.request(w.key))
+	first := j.canaries[change]
+	if first == nil || first == w {
+		j.canaries[change] = w
+	} else if r := j.c.objects.request(first.key); r != nil && readyOf(&r.Status).Status != "True" {
+		j.fail("%s is stamped while its canary %s is %s", w.key, first.key, r.Status.Phase)
+	}
+}
+
+// proceed lets everybody go on who waits for a failed canary.
+func (m *machine) proceed() {
+	for _, object := range m.c.objects.all("KickRequest") {
+		if r := object.(*v1alpha1.KickRequest).DeepCopy(); m.judge.canaries == nil && r.Status.Phase == v1alpha1.PhaseFailed {
+			r.Generation++
+			r.Spec.Proceed = &v1alpha1.Proceed{Stamp: r.Status.CurrentRollout.Stamp, RequestedBy: "alice"}
+			m.c.put(r)
+		}
+	}
+}
+
+func TestEqualContentThatReturnsRestartsOnlyPodsThatMissedIt(t *testing.T) {
+	inEveryKind(t, func(s *scene) {
+		s.lead()
+		content := s.c.sources[db].data
+		gap := func(meanwhile func()) {
+			s.c.pass(time.Minute)
+			s.c.write(db, map[string]string{})
+			s.c.pass(time.Minute)
+			s.expectPhase(v1alpha1.PhaseWaitingForGate)
+			meanwhile()
+			s.c.pass(time.Minute)
+			s.c.write(db, content)
+			s.c.pass(time.Minute)
+		}
+		for range 6 {
+			gap(func() {})
+		}
+		s.expectRestarts(0)
+		s.expectPhase(v1alpha1.PhaseNoLongerRequired)
+		gap(func() { s.w.deletePod(s.w.live()[0]); s.w.resync() })
+		s.expectRestarts(1)
+		s.expectCurrent()
+	})
+}

@@ -1,0 +1,172 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// overAll is a cluster policy that acts at once. It selects the namespaces whose label stage is its name.
+func overAll(name string, edit func(*v1alpha1.ClusterKickPolicySpec)) *v1alpha1.ClusterKickPolicy {
+	p := &v1alpha1.ClusterKickPolicy{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: v1alpha1.ClusterKickPolicySpec{
+		NamespaceSelector: metav1.LabelSelector{MatchLabels: map[string]string{"stage": name}}, Restart: everything("").Spec.Restart,
+	}}
+	edit(&p.Spec)
+	return p
+}
+
+// imposed creates a cluster policy for one spec, and waits until KICK has seen it.
+func imposed(ctx context.Context, p *v1alpha1.ClusterKickPolicy) *v1alpha1.ClusterKickPolicy {
+	GinkgoHelper()
+	create(ctx, p)
+	DeferCleanup(func(ctx context.Context) { Expect(client.IgnoreNotFound(k8s.Delete(ctx, p))).To(Succeed()) })
+	Eventually(func() int64 { refresh(ctx, p); return p.Status.ObservedGeneration }).WithContext(ctx).Should(Equal(p.Generation))
+	return p
+}
+
+func staged(ctx context.Context, namespace, stage string) string {
+	GinkgoHelper()
+	change(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}, func(n *corev1.Namespace) { n.Labels["stage"] = stage })
+	return namespace
+}
+
+func managing(spec *v1alpha1.ClusterKickPolicySpec) { spec.Discovery = &v1alpha1.Discovery{} }
+
+func frozen(spec *v1alpha1.ClusterKickPolicySpec) {
+	day := func(n int) string { return time.Now().AddDate(0, 0, n).Format(time.DateOnly) }
+	spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, From: day(-2), Until: day(10), TimeZone: "Europe/Berlin"})
+}
+
+var _ = Describe("A ClusterKickPolicy", func() {
+	It("freezes a namespace whose administrator cannot lift it, until the namespace leaves its selector", func(ctx SpecContext) {
+		namespace := staged(ctx, newNamespace(ctx), "freeze")
+		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Guard = v1alpha1.GuardOff }, source, w)
+		freeze := imposed(ctx, overAll("freeze", frozen))
+		Expect(freeze.Status.MatchedWorkloads).To(HaveValue(BeEquivalentTo(1)))
+		rewrite(ctx, source, "2")
+		Expect(blocked(ctx, v1alpha1.ReasonOutsideSchedule, w).Status.Gate.Policies).To(ConsistOf("ClusterKickPolicy/freeze"))
+
+		as, adam := member(ctx, namespace, "adam", "admin"), clientOf(bed.As("adam"))
+		patch := func(text string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(text)) }
+		Expect(adam.Delete(ctx, freeze)).To(Satisfy(apierrors.IsForbidden))
+		Expect(adam.Patch(ctx, freeze, patch(`{"spec":{"dryRun":true}}`))).To(Satisfy(apierrors.IsForbidden))
+		Expect(adam.Patch(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}},
+			patch(`{"metadata":{"labels":{"stage":null}}}`))).To(Satisfy(apierrors.IsForbidden))
+		Expect(adam.Patch(ctx, w, patch(`{"spec":{"template":{"metadata":{"annotations":{"`+v1alpha1.RestartedAtAnnotation+`":"now"}}}}}`))).To(
+			MatchError(ContainSubstring("kubectl kick restart")))
+		_, _, err := kick(ctx, append([]string{"restart", "deployment/web", "-n", namespace, "--override", "--reason", "now"}, as...)...)
+		Expect(err).To(HaveOccurred())
+
+		By("it manages nothing by itself, and holds under a new policy again")
+		Expect(adam.Delete(ctx, everything(namespace))).To(Succeed())
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		Expect(adam.Create(ctx, everything(namespace))).To(Succeed())
+		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
+
+		By("the plugin knows it")
+		for _, command := range [][]string{
+			{"status"}, {"explain", "deployment/web"}, append([]string{"explain", "deployment/web"}, as...),
+			{"calendar", "clusterkickpolicy/freeze"}, {"preview", "-f", manifest(everything(namespace))},
+		} {
+			Expect(shows(ctx, append(command, "-n", namespace)...)).To(MatchRegexp("ClusterKickPolicy[/ ]freeze"), "%v", command)
+		}
+		restarted(ctx, 0, w)
+		staged(ctx, namespace, "thawed")
+		restarted(ctx, 1, w)
+	}, NodeTimeout(patience*3))
+
+	It("manages a new namespace from its first moment, and lets go of one that leaves", func(ctx SpecContext) {
+		p := imposed(ctx, overAll("all", managing))
+		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "it-", Labels: map[string]string{"stage": "all"}}}
+		create(ctx, namespace)
+		DeferCleanup(func(ctx context.Context) { Expect(k8s.Delete(ctx, namespace)).To(Succeed()) })
+		source, w := secret(namespace.Name, "db", "1"), deployment(namespace.Name, "web", envFromSecret("db"))
+		create(ctx, source, w)
+		rolledOut(ctx, w)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		pipeline := member(ctx, namespace.Name, "pia", "edit")
+		rewrite(ctx, source, "2")
+		shows(ctx, append([]string{"wait", "deployment/web", "-n", namespace.Name}, pipeline...)...)
+		Expect(stampOf(ctx, w)).NotTo(BeEmpty())
+		restarted(ctx, 1, w)
+		Expect(shows(ctx, "preview", "-f", manifest(overAll("all", managing)))).To(And(ContainSubstring(namespace.Name), ContainSubstring("web")))
+		examined, _, _ := kick(ctx, "doctor")
+		Expect(examined).To(ContainSubstring("ClusterKickPolicies among them: 1"))
+
+		change(ctx, p, func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Suspend = true })
+		Eventually(func() int64 { refresh(ctx, p); return p.Status.ObservedGeneration }).WithContext(ctx).Should(Equal(p.Generation))
+		rewrite(ctx, source, "3")
+		blocked(ctx, v1alpha1.ReasonPolicySuspended, w)
+		staged(ctx, namespace.Name, "other")
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		reasonOf(ctx, v1alpha1.ReasonNotManaged, w)
+		restarted(ctx, 1, w)
+	}, NodeTimeout(patience*3))
+
+	DescribeTable("beside a KickPolicy", func(ctx SpecContext, cluster v1alpha1.ClusterKickPolicySpec, own v1alpha1.KickPolicySpec, reason, holder string) {
+		namespace := staged(ctx, newNamespace(ctx), "both")
+		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		governed(ctx, func(p *v1alpha1.KickPolicySpec) { own.Restart = p.Restart; *p = own }, source, w)
+		imposed(ctx, overAll("both", func(p *v1alpha1.ClusterKickPolicySpec) {
+			cluster.NamespaceSelector, cluster.Restart = p.NamespaceSelector, p.Restart
+			*p = cluster
+		}))
+		rewrite(ctx, source, "2")
+		if reason == "" {
+			restarted(ctx, 1, w)
+			return
+		}
+		Eventually(func() *v1alpha1.Gate { return existingRequest(ctx, w).Status.Gate }).WithContext(ctx).Should(
+			And(Not(BeNil()), HaveField("Reason", MatchRegexp(reason)), HaveField("Policies", ConsistOf(holder))))
+	},
+		Entry("restarts although the KickPolicy is suspended", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}},
+			v1alpha1.KickPolicySpec{Suspend: true}, "", "", NodeTimeout(patience)),
+		Entry("waits for the windows of the KickPolicy", v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}},
+			v1alpha1.KickPolicySpec{Schedule: closedNow()}, v1alpha1.ReasonNeverOpens, "KickPolicy/everything", NodeTimeout(patience)),
+		Entry("leaves a dry run dry if it only restrains", v1alpha1.ClusterKickPolicySpec{},
+			v1alpha1.KickPolicySpec{DryRun: true}, v1alpha1.ReasonDryRun, "KickPolicy/everything", NodeTimeout(patience)),
+		Entry("restrains nothing as a dry run", v1alpha1.ClusterKickPolicySpec{DryRun: true, Schedule: closedNow()},
+			v1alpha1.KickPolicySpec{}, "", "", NodeTimeout(patience)),
+		Entry("stops everything while it is suspended", v1alpha1.ClusterKickPolicySpec{Suspend: true},
+			v1alpha1.KickPolicySpec{}, v1alpha1.ReasonPolicySuspended, "ClusterKickPolicy/both", NodeTimeout(patience)),
+		Entry("asks for a GitOps owner", v1alpha1.ClusterKickPolicySpec{GitOps: v1alpha1.GitOps{Provider: v1alpha1.ProviderFlux}},
+			v1alpha1.KickPolicySpec{}, "ProviderUnavailable|OwnerUnknown", "ClusterKickPolicy/both", NodeTimeout(patience)),
+	)
+
+	It("limits the restarts of all its namespaces together", func(ctx SpecContext) {
+		a, b := secret(staged(ctx, newNamespace(ctx), "limit"), "db", "1"), secret(staged(ctx, newNamespace(ctx), "limit"), "db", "1")
+		all := append(sharing(ctx, a, 1), sharing(ctx, b, 2)...)
+		imposed(ctx, overAll("limit", func(p *v1alpha1.ClusterKickPolicySpec) { managing(p); p.Restart.MaxConcurrent = new(int32(1)) }))
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, all...)
+		rewrite(ctx, a, "2")
+		rewrite(ctx, b, "2")
+		neverMore(ctx, 1, all, nil)
+	}, NodeTimeout(patience*3))
+
+	It("is refused for the same faults as a KickPolicy, and for a bad namespaceSelector", func(ctx SpecContext) {
+		wrong := windows(allowing("61 * * * *", "1h", "Europe/Berlln"))
+		causes := func(object client.Object) []metav1.StatusCause {
+			var refusal *apierrors.StatusError
+			Expect(errors.As(k8s.Create(ctx, object), &refusal)).To(BeTrue())
+			return refusal.ErrStatus.Details.Causes
+		}
+		own := causes(policyWith(newNamespace(ctx), func(p *v1alpha1.KickPolicySpec) { p.Schedule = wrong }))
+		Expect(own).To(HaveLen(2))
+		Expect(causes(overAll("wrong", func(p *v1alpha1.ClusterKickPolicySpec) { p.Schedule = wrong }))).To(Equal(own))
+		Expect(causes(overAll("wrong", func(p *v1alpha1.ClusterKickPolicySpec) { p.NamespaceSelector = expression("stage", "In") }))).To(
+			ConsistOf(HaveField("Field", HavePrefix("spec.namespaceSelector"))))
+	}, NodeTimeout(patience))
+})

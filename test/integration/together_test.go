@@ -1,0 +1,217 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/report"
+	"github.com/kick-dev/kick/test/testbed"
+)
+
+// governed rolls out the consumers of a source, and waits until KICK has adopted them under a policy.
+func governed(ctx context.Context, edit func(*v1alpha1.KickPolicySpec), source client.Object, consumers ...client.Object) {
+	GinkgoHelper()
+	create(ctx, source)
+	create(ctx, consumers...)
+	rolledOutByHand(ctx, consumers...)
+	create(ctx, policyWith(source.GetNamespace(), edit))
+	reached(ctx, v1alpha1.PhaseNoLongerRequired, consumers...)
+	nextSecond()
+}
+
+func asIs(*v1alpha1.KickPolicySpec) {}
+
+// budgeted puts all Pods of a namespace under one PodDisruptionBudget.
+func budgeted(ctx context.Context, namespace string, maxUnavailable int32) {
+	GinkgoHelper()
+	budget := &policyv1.PodDisruptionBudget{ObjectMeta: metadata(namespace, "quorum"), Spec: policyv1.PodDisruptionBudgetSpec{
+		Selector: &metav1.LabelSelector{}, MaxUnavailable: new(intstr.FromInt32(maxUnavailable)),
+	}}
+	create(ctx, budget)
+	Eventually(func() int32 { refresh(ctx, budget); return budget.Status.ExpectedPods }).WithContext(ctx).ShouldNot(BeZero())
+}
+
+// losesAPod makes the first Pod of a workload unready, and returns it.
+func losesAPod(ctx context.Context, w client.Object) *corev1.Pod {
+	GinkgoHelper()
+	pod := &podsOf(ctx, w)[0]
+	change(ctx, pod, func(p *corev1.Pod) { p.Labels[testbed.LabelNeverReady] = "true" })
+	Eventually(func() bool { return complete(ctx, w) }).WithContext(ctx).Should(BeFalse())
+	nextSecond()
+	return pod
+}
+
+var _ = Describe("A canary", func() {
+	It("keeps a bad change from the others until it is corrected, the canary recovers or a person goes on", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		ca, router := secret(namespace, "cluster-ca", "good"), deployment(namespace, "router", unready, envFromSecret("cluster-ca"))
+		a, b := statefulSet(namespace, "a", envFromSecret("cluster-ca")), statefulSet(namespace, "b", envFromSecret("cluster-ca"))
+		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 }, ca, router, a, b)
+		Expect(shows(ctx, "preview", "-f", manifest(policyWith(namespace, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })))).To(
+			ContainSubstring("Secret/cluster-ca: deployment/router goes first"))
+
+		By("the others follow a good change")
+		rewrite(ctx, ca, "better")
+		stamp := stampedAgain(ctx, router, "")
+		Expect(blocked(ctx, v1alpha1.ReasonAwaitingCanary, a).Status.Gate.Canary).To(Equal("deployment/router"))
+		Expect(shows(ctx, "status", "-n", namespace)).To(ContainSubstring("deployment/router is restarted"))
+		Expect(shows(ctx, "explain", "statefulset/a", "-n", namespace)).To(ContainSubstring("the canary deployment/router goes first"))
+		rolledOutByHand(ctx, router)
+		restarted(ctx, 1, router, a, b)
+		reached(ctx, v1alpha1.PhaseSucceeded, router, a, b)
+		Expect(shows(ctx, "timeline", "deployment/router", "-n", namespace)).To(ContainSubstring("goes first with the change"))
+
+		By("two bad changes stop at the same canary")
+		change(ctx, router, func(d *appsv1.Deployment) { d.Spec.ProgressDeadlineSeconds = new(int32(2)) })
+		for _, value := range []string{"bad", "worse"} {
+			rewrite(ctx, ca, value)
+			stamp = stampedAgain(ctx, router, stamp)
+			reached(ctx, v1alpha1.PhaseFailed, router)
+			Expect(blocked(ctx, v1alpha1.ReasonCanaryFailed, b).Status.Gate.Message).To(
+				ContainSubstring("kubectl kick proceed -n %s deployment/router", namespace))
+			restarted(ctx, 1, a, b)
+		}
+
+		By("a person goes on")
+		proceed := append([]string{"proceed", "-n", namespace, "statefulset/b"}, member(ctx, namespace, "erin", "edit")...)
+		_, refusal, _ := kick(ctx, append(proceed, "--override")...)
+		Expect(refusal).To(ContainSubstring("spec.proceed.override: Forbidden"))
+		shows(ctx, proceed...)
+		restarted(ctx, 2, a, b)
+		reached(ctx, v1alpha1.PhaseSucceeded, a, b)
+
+		By("the word does not hold for the next change, with which the canary recovers")
+		rewrite(ctx, ca, "slow")
+		blocked(ctx, v1alpha1.ReasonCanaryFailed, a)
+		rolledOutByHand(ctx, router)
+		restarted(ctx, 3, a, b)
+	}, NodeTimeout(patience*3))
+})
+
+var _ = Describe("A PodDisruptionBudget", func() {
+	quorum := func(ctx context.Context) (*corev1.Secret, client.Object, *corev1.Pod) {
+		namespace := newNamespace(ctx)
+		source, ledger := secret(namespace, "db", "1"), statefulSet(namespace, "ledger", envFromSecret("db"))
+		ledger.Spec.Replicas = new(int32(3))
+		governed(ctx, asIs, source, ledger)
+		budgeted(ctx, namespace, 1)
+		down := losesAPod(ctx, ledger)
+		rewrite(ctx, source, "2")
+		Expect(blocked(ctx, v1alpha1.ReasonDisruptionBudget, ledger).Status.Gate.Message).To(
+			Equal("the PodDisruptionBudget quorum has no room, because Pod ledger-0 is not ready"))
+		Expect(stampOf(ctx, ledger)).To(BeEmpty())
+		return source, ledger, down
+	}
+
+	DescribeTable("holds a quorum that has lost a member", func(ctx SpecContext, until func(SpecContext, *corev1.Secret, client.Object, *corev1.Pod)) {
+		source, ledger, down := quorum(ctx)
+		until(ctx, source, ledger, down)
+		stampedAgain(ctx, ledger, "")
+	},
+		Entry("until the member is back", func(ctx SpecContext, _ *corev1.Secret, w client.Object, _ *corev1.Pod) {
+			Expect(shows(ctx, "explain", "statefulset/ledger", "-n", w.GetNamespace())).To(ContainSubstring("quorum has no room"))
+			unlabelled(ctx, testbed.LabelNeverReady, w)
+		}, NodeTimeout(patience*2)),
+		Entry("unless the member waits for the Secret", func(ctx SpecContext, source *corev1.Secret, _ client.Object, down *corev1.Pod) {
+			Expect(k8s.Status().Patch(ctx, down, client.RawPatch(types.JSONPatchType, fmt.Appendf(nil,
+				`[{"op":"replace","path":"/status/containerStatuses/0/state","value":{"waiting":{"reason":%q,"message":%q}}}]`,
+				"CreateContainerConfigError", `secret "db" not found`)))).To(Succeed())
+			rewrite(ctx, source, "3")
+		}, NodeTimeout(patience*2)),
+		Entry("unless the policy ignores budgets", func(ctx SpecContext, _ *corev1.Secret, w client.Object, _ *corev1.Pod) {
+			change(ctx, everything(w.GetNamespace()), func(p *v1alpha1.KickPolicy) { p.Spec.Restart.DisruptionBudgets = v1alpha1.BudgetsIgnore })
+		}, NodeTimeout(patience*2)),
+		Entry("unless a person overrides", func(ctx SpecContext, _ *corev1.Secret, w client.Object, _ *corev1.Pod) {
+			shows(ctx, "restart", "statefulset/ledger", "-n", w.GetNamespace(), "--override", "--reason", "the key has leaked")
+		}, NodeTimeout(patience*2)),
+	)
+
+	It("lets its healthy workloads restart one after the other, even if it never has room", func(ctx SpecContext) {
+		source := secret(newNamespace(ctx), "db", "1")
+		all := sharing(ctx, source, 3)
+		budgeted(ctx, source.Namespace, 0)
+		create(ctx, everything(source.Namespace))
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, all...)
+		rewrite(ctx, source, "2")
+		neverMore(ctx, 1, all, nil)
+		restarted(ctx, 1, all...)
+	}, NodeTimeout(patience*3))
+})
+
+var _ = Describe("Under a limit", func() {
+	It("the workload whose Pods fail restarts first", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source, healthy := secret(namespace, "db", "1"), deployment(namespace, "a", envFromSecret("db"))
+		failing := deployment(namespace, "z", unready, envFromSecret("db"))
+		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.MaxConcurrent = new(int32(1)) }, source, healthy, failing)
+		losesAPod(ctx, failing)
+		rewrite(ctx, source, "2")
+		stampedAgain(ctx, failing, "")
+		blocked(ctx, v1alpha1.ReasonConcurrencyLimit, healthy)
+		rolledOutByHand(ctx, failing)
+		restarted(ctx, 1, healthy, failing)
+	}, NodeTimeout(patience*2))
+})
+
+var _ = Describe("An emptied source", func() {
+	It("counts as missing if it is a Secret, and as a change if it is a ConfigMap", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		smtp, flags := secret(namespace, "smtp", "1"), configMap(namespace, "flags", "1")
+		mailer, web := deployment(namespace, "mailer", envFromSecret("smtp")), deployment(namespace, "web", envFromConfigMap("flags"))
+		create(ctx, flags)
+		governed(ctx, asIs, smtp, mailer, web)
+		change(ctx, smtp, func(s *corev1.Secret) { s.Data = nil })
+		change(ctx, flags, func(c *corev1.ConfigMap) { c.Data = nil })
+		Expect(blocked(ctx, v1alpha1.ReasonMissingSource, mailer).Status.Gate.Message).To(ContainSubstring("the emptied Secret smtp"))
+		restarted(ctx, 1, web)
+		change(ctx, smtp, func(s *corev1.Secret) { s.StringData = map[string]string{"key": "1"} })
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, mailer)
+		restarted(ctx, 0, mailer)
+	}, NodeTimeout(patience*2))
+})
+
+// renewedTooLate makes a workload whose certificate ends in two hours, and renews it twice before a window in six hours.
+func renewedTooLate(ctx context.Context, namespace string) (gateway client.Object, endsAt time.Time) {
+	GinkgoHelper()
+	ca := newAuthority()
+	running, source := ca.issue(namespace, 2*time.Hour), secret(namespace, "gateway-tls", "1")
+	source.Data[corev1.TLSCertKey], gateway = running.certificate, deployment(namespace, "gateway", secretVolume("gateway-tls"))
+	governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule, _ = nextNight() }, source, gateway)
+	for _, valid := range []time.Duration{20 * time.Hour, 21 * time.Hour} {
+		change(ctx, source, func(s *corev1.Secret) { s.Data[corev1.TLSCertKey] = ca.issue(namespace, valid).certificate })
+		blocked(ctx, v1alpha1.ReasonOutsideSchedule, gateway)
+	}
+	return gateway, running.leaf().NotAfter.UTC()
+}
+
+var _ = Describe("A certificate that ends before the schedule opens", func() {
+	It("is announced at once, and passes with schedule.expiry", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		gateway, endsAt := renewedTooLate(ctx, namespace)
+		Eventually(func() []string { return eventsOn(ctx, namespace, report.EventCertificateEndsFirst) }).WithContext(ctx).Should(
+			ConsistOf(ContainSubstring("Secret gateway-tls that ends at %s, before the schedule opens", endsAt.Format(time.RFC3339))))
+		expiry := func(value string) {
+			kubectl(ctx, "patch", "kickpolicy/everything", "-n", namespace, "--type=merge", "-p", `{"spec":{"schedule":{"expiry":"`+value+`"}}}`)
+		}
+		expiry("1h")
+		Eventually(func() *v1alpha1.Gate { return existingRequest(ctx, gateway).Status.Gate }).WithContext(ctx).Should(
+			HaveField("RequeueAt", endsAt.Add(-time.Hour).Format(time.RFC3339)))
+		restarted(ctx, 0, gateway)
+		expiry("3h")
+		restarted(ctx, 1, gateway)
+	}, NodeTimeout(patience*2))
+})

@@ -1,0 +1,52 @@
+package webhooks
+
+import (
+	"context"
+	"slices"
+
+	logf "sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/selection"
+)
+
+// Advice returns the warnings for a valid policy. A failed read costs some warnings and never refuses the policy.
+func Advice(ctx context.Context, scopes *facts.Scopes, clock Clock, judged v1alpha1.Policy) []string {
+	parsed, _ := policy.Parse(judged)
+	if parsed.Cluster && !scopes.ClusterWide() {
+		return []string{"KICK is installed for some namespaces only, and ignores every ClusterKickPolicy"}
+	}
+	around := surroundings{now: clock.Now(), reserved: judged.GetNamespace() == scopes.Reserved}
+	namespaces, err := scopes.NamespacesOf(ctx, judged)
+	if err == nil && len(namespaces) == 0 {
+		return append(SpecAdvice(judged.Terms(), parsed, around.now), selection.NoNamespace.Message)
+	}
+	for i := 0; i < len(namespaces) && err == nil; i++ {
+		err = around.add(ctx, scopes, namespaces[i], parsed)
+	}
+	if around.listed = err == nil; err != nil {
+		logf.FromContext(ctx).Error(err, "admitting a policy without checking it against its namespaces")
+	}
+	return advise(judged, parsed, around)
+}
+
+// add adds the workloads of a namespace. A cluster policy is meant to overlap with others, so it gets no warning of them.
+func (s *surroundings) add(ctx context.Context, scopes *facts.Scopes, namespace string, judged policy.Policy) error {
+	if !judged.Cluster {
+		policies, err := scopes.Policies(ctx, namespace)
+		if err != nil {
+			return err
+		}
+		s.policies = slices.DeleteFunc(policies, func(other policy.Policy) bool { return other.Name == judged.Name })
+	}
+	if judged.OnlyRestrains {
+		return nil
+	}
+	workloads, err := scopes.Workloads.InNamespace(ctx, namespace)
+	for _, w := range workloads {
+		s.workloads = append(s.workloads, neighbour{Candidate: w.Candidate(), annotations: w.Object().GetAnnotations()})
+	}
+	return err
+}
