@@ -243,7 +243,7 @@ func TestHistoryIsReadOnlyWhenTheVerdictDependsOnIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			reads := 0
 			g := newGuard(t, interceptor.Funcs{List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, o ...client.ListOption) error {
-				if _, policies := list.(*v1alpha1.KickPolicyList); !policies {
+				if _, revisions := list.(*appsv1.ReplicaSetList); revisions {
 					reads++
 				}
 				return c.List(ctx, list, o...)

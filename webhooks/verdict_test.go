@@ -107,10 +107,11 @@ func TestTheGuardRefusesForeignRestartsAndNothingElse(t *testing.T) {
 
 func TestAPolicyGuardsWhatItSelectsBeforeOrAfterTheWrite(t *testing.T) {
 	web := labels.Set{"app": "web"}
+	broken, _ := policy.Parse(selecting("broken", metav1.LabelSelector{MatchLabels: map[string]string{"app": "w e b"}}))
 	policies := []policy.Policy{
 		parse(t, selecting("web", metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}})),
 		parse(t, selecting("db", metav1.LabelSelector{MatchLabels: map[string]string{"app": "db"}})),
-		parse(t, selecting("broken", metav1.LabelSelector{MatchLabels: map[string]string{"app": "w e b"}})),
+		broken,
 	}
 	for name, tc := range map[string]struct {
 		old, updated labels.Set

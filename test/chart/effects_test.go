@@ -26,6 +26,7 @@ var effects = map[string]struct{ values, upon string }{
 	"imagePullSecrets":                       {values: `imagePullSecrets: [{name: pull}]`},
 	"serviceAccount.name":                    {values: `serviceAccount: {name: other}`},
 	"serviceAccount.annotations":             {values: `serviceAccount: {annotations: {a: b}}`},
+	"userRoles.clusterPolicyReaders":         {values: `userRoles: {clusterPolicyReaders: [staff]}`},
 	"userRoles.create":                       {values: `userRoles: {create: false}`},
 	"crds.enabled":                           {values: `crds: {enabled: false}`},
 	"leaderElection.enabled":                 {values: `leaderElection: {enabled: false}`, upon: `replicas: 1`},

@@ -158,7 +158,7 @@ func TestWithSomeNamespacesNoRightGoesBeyondThem(t *testing.T) {
 }
 
 // inNoNamespace are the resources that the ClusterRole is about and no Role can grant.
-var inNoNamespace = []string{"nodes", "tokenreviews", "subjectaccessreviews", "validatingwebhookconfigurations"}
+var inNoNamespace = []string{"clusterkickpolicies", "clusterkickpolicies/status", "namespaces", "nodes", "tokenreviews", "subjectaccessreviews", "validatingwebhookconfigurations"}
 
 // A Role in each namespace gives the rights that the ClusterRole gives in all of them.
 func TestWithSomeNamespacesTheRightsInThemAreTheSame(t *testing.T) {

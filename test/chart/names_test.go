@@ -137,6 +137,10 @@ func TestThePodsHaveTheRightsOfTheRoles(t *testing.T) {
 		if got := only(t, all, anyOf[*appsv1.Deployment]).Spec.Template.Spec.ServiceAccountName; got != account.Name {
 			t.Errorf("the Pods run as %q, want %q", got, account.Name)
 		}
+		all = slices.DeleteFunc(slices.Clone(all), func(object runtime.Object) bool { // That binding is for people.
+			binding, is := object.(*rbacv1.ClusterRoleBinding)
+			return is && strings.HasSuffix(binding.RoleRef.Name, "-cluster-view")
+		})
 		want := []rbacv1.Subject{{Kind: "ServiceAccount", Name: account.Name, Namespace: r.home()}}
 		check := func(kind, namespace string, binding metav1.ObjectMeta, ref rbacv1.RoleRef, subjects []rbacv1.Subject) {
 			if ref.APIGroup != rbacv1.GroupName || ref.Kind != kind || ref.Name != binding.Name {

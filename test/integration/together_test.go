@@ -18,7 +18,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/report"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -202,7 +201,7 @@ var _ = Describe("A certificate that ends before the schedule opens", func() {
 	It("is announced at once, and passes with schedule.expiry", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		gateway, endsAt := renewedTooLate(ctx, namespace)
-		Eventually(func() []string { return eventsOn(ctx, namespace, report.EventCertificateEndsFirst) }).WithContext(ctx).Should(
+		Eventually(func() []string { return eventsOn(ctx, namespace, "CertificateEndsFirst") }).WithContext(ctx).Should(
 			ConsistOf(ContainSubstring("Secret gateway-tls that ends at %s, before the schedule opens", endsAt.Format(time.RFC3339))))
 		expiry := func(value string) {
 			kubectl(ctx, "patch", "kickpolicy/everything", "-n", namespace, "--type=merge", "-p", `{"spec":{"schedule":{"expiry":"`+value+`"}}}`)
