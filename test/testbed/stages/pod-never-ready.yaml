@@ -75,11 +75,13 @@ spec:
       - ip: {{ . | Quote }}
       {{ end }}
       {{ end }}
+      {{ if not .status.podIP }}
       {{ $podIPs := PodIPsWith .spec.nodeName ( or .spec.hostNetwork false ) ( or .metadata.uid "" ) ( or .metadata.name "" ) ( or .metadata.namespace "" ) }}
       {{ with $podIPs }}
       podIP: {{ index . 0 | Quote }}
       podIPs:
       {{ range . }}
       - ip: {{ . | Quote }}
+      {{ end }}
       {{ end }}
       {{ end }}
