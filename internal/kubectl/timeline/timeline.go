@@ -72,6 +72,7 @@ func Of(requests []v1alpha1.KickRequest, events []eventsv1.Event, from, now time
 		lane.addStatus(r, now)
 		lane.end(&r.Status)
 		lane.addHistory(r.Status.History, now)
+		lane.markCanary(r.Status.CurrentRollout)
 		lane.Items = slices.DeleteFunc(lane.Items, func(item Item) bool {
 			return item.From.Before(from) && !item.Going && (item.To == nil || item.To.Before(from))
 		})
@@ -152,7 +153,6 @@ func (l *Lane) addStatus(r *v1alpha1.KickRequest, now time.Time) {
 	if current := status.CurrentRollout; current != nil && current.Draft == nil && len(status.History) == 0 {
 		l.restart(status, current, now) // An older version of KICK kept only this restart.
 	}
-	l.markCanary(status.CurrentRollout)
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	if ready == nil {
 		return
