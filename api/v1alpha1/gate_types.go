@@ -1,6 +1,8 @@
 package v1alpha1
 
 import (
+	"cmp"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -37,7 +39,7 @@ type Gate struct {
 
 // Proceed is a person's word that one restart of a canary holds no other workload back.
 type Proceed struct {
-	// stamp names the restart, as status.currentRollout.stamp does. A later restart counts again.
+	// stamp names the restart, by the stamp of status.currentRollout or else by its startedAt. A later restart counts again.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
@@ -56,6 +58,9 @@ type Proceed struct {
 	// +optional
 	Override bool `json:"override,omitempty"`
 }
+
+// ID is the name of the rollout in Proceed.
+func (r *Rollout) ID() string { return cmp.Or(r.Stamp, r.StartedAt.UTC().Format(metav1.RFC3339Micro)) }
 
 // RunningCertificate is the certificate that Pods read from the key tls.crt of a source.
 type RunningCertificate struct {

@@ -43,7 +43,7 @@ func (s *session) proceed(ctx context.Context, name string, override bool) error
 		return err
 	}
 	written := canary.DeepCopy()
-	written.Spec.Proceed = &v1alpha1.Proceed{Stamp: canary.Status.CurrentRollout.Stamp, RequestedBy: user, Override: override}
+	written.Spec.Proceed = &v1alpha1.Proceed{Stamp: canary.Status.CurrentRollout.ID(), RequestedBy: user, Override: override}
 	if err := s.client.Patch(ctx, written, client.MergeFrom(canary)); err != nil {
 		return fmt.Errorf("let the followers of %s go on: %w", targetOf(canary), err)
 	}
@@ -90,6 +90,6 @@ func trialOf(
 
 // begun reports whether the restart on record is the one that a follower waits for.
 func begun(canary *v1alpha1.KickRequestStatus, follower *v1alpha1.Gate) bool {
-	return canary.CurrentRollout != nil && canary.CurrentRollout.Stamp != "" &&
-		(!canary.Phase.Waiting() || follower.Reason == v1alpha1.ReasonCanaryFailed)
+	return canary.CurrentRollout != nil &&
+		(canary.Phase == v1alpha1.PhaseExecuting || canary.Phase == v1alpha1.PhaseSucceeded || follower.Reason == v1alpha1.ReasonCanaryFailed)
 }

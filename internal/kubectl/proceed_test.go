@@ -12,7 +12,8 @@ func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
 		return v1alpha1.KickRequest{Spec: v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name}}, Status: status}
 	}
 	behind := func(canary, policy string) v1alpha1.KickRequestStatus {
-		return v1alpha1.KickRequestStatus{Gate: &v1alpha1.Gate{Canary: "deployment/" + canary, Policies: []string{policy}}}
+		reason := map[string]string{"failed": v1alpha1.ReasonCanaryFailed, "frozen": v1alpha1.ReasonAwaitingCanary}[canary]
+		return v1alpha1.KickRequestStatus{Gate: &v1alpha1.Gate{Reason: reason, Canary: "deployment/" + canary, Policies: []string{policy}}}
 	}
 	last := &v1alpha1.Rollout{Stamp: "then"}
 	requests := []v1alpha1.KickRequest{

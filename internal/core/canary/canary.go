@@ -59,8 +59,8 @@ func Choose(peers []Peer, n int) []Peer {
 	fit := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return p.State == Aside || p.State == Held && !p.Labelled })
 	slices.SortFunc(fit, func(a, b Peer) int {
 		return cmp.Or(
-			trueFirst(a.Labelled, b.Labelled),
 			trueFirst(a.tried(), b.tried()), a.TriedAt.Compare(b.TriedAt), // A choice holds once it is acted on.
+			trueFirst(a.Labelled, b.Labelled),
 			trueFirst(a.Surges, b.Surges), cmp.Compare(a.Replicas, b.Replicas),
 			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
 	})

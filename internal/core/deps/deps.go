@@ -58,6 +58,9 @@ type Reference struct {
 	RequiredKeys []string
 }
 
+// Reads reports whether a key of the source is consumed.
+func (r Reference) Reads(key string) bool { return r.Whole || slices.Contains(r.Keys, key) }
+
 // Extract returns the sources that a Pod, or a Pod template, consumes through env, envFrom, secret, configMap and projected
 // volumes, in containers, init containers and sidecars, sorted by source. Image pull secrets, service account
 // tokens and credentials of volume drivers are not read by containers and do not count.

@@ -48,7 +48,7 @@ func (r *Record) noteCertificate(endsAt time.Time) {
 
 // Renewals returns the certificates that a reference has consumed, oldest first. It is nil if there was at most one.
 func (r Record) Renewals(reference deps.Reference) []Certificate {
-	if len(r.Certificates) < 2 || !reference.Whole && !slices.Contains(reference.Keys, corev1.TLSCertKey) {
+	if len(r.Certificates) < 2 || !reference.Reads(corev1.TLSCertKey) {
 		return nil
 	}
 	return r.Certificates

@@ -81,10 +81,11 @@ func (s Scope) Open(at time.Time) bool {
 // RespectsBudgets reports whether any policy has restarts wait for PodDisruptionBudgets.
 func (s Scope) RespectsBudgets() bool { return s.any(func(p Policy) bool { return !p.IgnoresBudgets }) }
 
-// Canaries is the smallest number of canaries that a policy asks for, zero if none asks.
+// Canaries is the smallest number of canaries that a policy asks for, zero if none asks. A namespace cannot lower the cluster's.
 func (s Scope) Canaries() (fewest int) {
+	byCluster := s.ClusterAsksForCanaries()
 	for _, policy := range s.Policies {
-		if policy.Canaries > 0 {
+		if policy.Canaries > 0 && policy.Cluster == byCluster {
 			fewest = min(cmp.Or(fewest, policy.Canaries), policy.Canaries)
 		}
 	}

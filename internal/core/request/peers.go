@@ -8,6 +8,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
@@ -15,8 +16,22 @@ import (
 // Peers are the workloads that share changes with a workload under a policy with canaries.
 type Peers struct {
 	Self canary.ID
-	// Of lists the workloads that the last change of a source concerns, including Self.
-	Of map[deps.Source][]Peer
+	// Of lists the changes of each source that the workload may lack. A later change of one key does not replace the change of another.
+	Of map[deps.Source][]SharedChange
+}
+
+// SharedChange is one change of a source, with the workloads that could try it.
+type SharedChange struct {
+	At    time.Time
+	Peers []Peer
+}
+
+// LackedAfter returns the instant after which the workload of an open request may lack the changes of a source.
+func LackedAfter(status *v1alpha1.KickRequestStatus, source deps.Source, now time.Time) time.Time {
+	if covered, known := coverageOf(status.CurrentRollout).Changes[source]; known {
+		return covered
+	}
+	return instant.Earliest(status.OpenSince(), now).Add(-time.Minute) // A request opens a moment after its first change.
 }
 
 // Peer is what is on record about a workload that a change concerns.
@@ -39,65 +54,102 @@ func (m *machine) canaries() canary.Verdict {
 	}
 	var trials []canary.Trial
 	for _, source := range m.brings.Newest() {
-		trial := canary.Trial{Source: source}
-		for i := range peers.Of[source] {
-			trial.Peers = append(trial.Peers, m.judgePeer(&peers.Of[source][i], freshness.Changes{source: m.brings[source]}))
+		for _, change := range peers.Of[source] {
+			trial := canary.Trial{Source: source}
+			for i := range change.Peers {
+				trial.Peers = append(trial.Peers, m.judgePeer(&change.Peers[i], freshness.Changes{source: change.At}))
+			}
+			trials = append(trials, trial)
 		}
-		trials = append(trials, trial)
 	}
 	return canary.Judge(peers.Self, trials, m.facts.Scope.Canaries())
 }
 
 func (m *machine) judgePeer(peer *Peer, change freshness.Changes) canary.Peer {
 	judged := canary.Peer{ID: peer.ID, Labelled: peer.Labelled, Surges: peer.Rollout.Surges, Replicas: peer.Rollout.Replicas}
-	switch {
+	switch try := peer.tryOf(change); {
+	case try != nil:
+		judged.State, judged.TriedAt = m.outcomeOf(peer, try), try.at
 	case peer.Rollout.Replicas == 0:
-	case peer.tried(change):
-		judged.State, judged.TriedAt = m.outcomeOf(peer), timeOf(peer.Request.Status.CurrentRollout.Stamp)
 	case peer.ID == m.facts.Peers.Self && !peer.Rollout.Manual:
 		judged.State = canary.Due // Its stored status is older than this decision.
-	case !peer.needs(change):
-	case peer.held(m.now):
-		judged.State = canary.Held
-	default:
+	case peer.needs(change) && !peer.held(m.now):
 		judged.State = canary.Due
+	case !m.facts.Evidence.Rollout.Available: // This workload is down already, and may be what holds the peer.
+	case peer.needs(change) || !peer.Rollout.Available:
+		judged.State = canary.Held
 	}
 	return judged
 }
 
-// tried reports whether KICK has restarted the peer with the change, or is writing that stamp.
-func (p *Peer) tried(change freshness.Changes) bool {
-	if p.Request == nil || p.Request.Status.Phase == v1alpha1.PhaseNoLongerRequired || len(Uncovered(&p.Request.Status, change)) > 0 {
-		return false
-	}
-	status := &p.Request.Status
-	last := status.CurrentRollout
-	return last.Stamp != "" && (last.Issued || last.Attempts > 0 || last.Stamp == p.Stamp || Restarting(status))
+// try sums up the restarts of a peer since a change.
+type try struct {
+	// at is the start of the first.
+	at time.Time
+	// succeeded is true if one of them completed. movedOn is true if another restart has followed that one.
+	succeeded, movedOn bool
+	// failed is true if the last one has failed, even if it completed later.
+	failed bool
 }
 
-// outcomeOf says what became of the restart of a peer.
-func (m *machine) outcomeOf(peer *Peer) canary.State {
-	status := &peer.Request.Status
+// tryOf returns nil unless KICK has restarted the peer with the change, or is writing that stamp.
+func (p *Peer) tryOf(change freshness.Changes) (found *try) {
+	if p.Request == nil || len(Uncovered(&p.Request.Status, change)) > 0 {
+		return nil
+	}
+	status := &p.Request.Status
+	for i, record := range slices.Backward(status.History) {
+		if found == nil && len(change.Without(coverageOf(&v1alpha1.Rollout{Covers: record.Sources}))) == 0 {
+			found = &try{at: record.StartedAt.Time}
+		}
+		if found != nil && !found.succeeded {
+			found.succeeded, found.movedOn, found.failed = record.Result == v1alpha1.ReasonSucceeded, i > 0, record.Failure != ""
+		}
+	}
+	if found == nil && p.stamped() { // The history does not have the restart yet, or does not name all its sources.
+		return &try{at: timeOf(status.CurrentRollout.Stamp), succeeded: status.Phase == v1alpha1.PhaseSucceeded}
+	}
+	return found
+}
+
+// stamped reports whether the restart on record was made, or is being written.
+func (p *Peer) stamped() bool {
+	status := &p.Request.Status
+	last := status.CurrentRollout
+	return status.Phase != v1alpha1.PhaseNoLongerRequired && last.Stamp != "" &&
+		(last.Issued || last.Attempts > 0 || last.Stamp == p.Stamp || Restarting(status))
+}
+
+// outcomeOf says what became of the try of a peer. Only serving Pods prove a change: a rollout also completes if it is scaled to zero.
+func (m *machine) outcomeOf(peer *Peer, try *try) canary.State {
+	phase, state := peer.Request.Status.Phase, peer.Rollout
 	switch {
-	case status.Phase == v1alpha1.PhaseSucceeded || m.waived(peer.Request):
+	case m.waived(peer.Request), try.succeeded && try.movedOn, state.Available && (try.succeeded || peer.recovered()):
 		return canary.Passed
-	case status.Phase == v1alpha1.PhaseFailed:
-		return canary.Failed
-	case status.Phase == v1alpha1.PhaseExecuting:
+	case phase == v1alpha1.PhaseExecuting:
 		return canary.Trying
-	case peer.Rollout.Complete && !timeOf(peer.Stamp).Before(timeOf(status.CurrentRollout.Stamp)):
-		return canary.Passed // Another change has opened its request again.
-	case status.Phase == v1alpha1.PhaseWaitingForRollout:
+	case try.failed, phase == v1alpha1.PhaseFailed, state.Replicas == 0:
+		return canary.Failed
+	case try.succeeded, phase == v1alpha1.PhaseWaitingForRollout:
 		return canary.Trying
 	default:
 		return canary.Failed
 	}
+}
+
+// recovered reports whether the peer has rolled out the change after its request stopped following the restart.
+func (p *Peer) recovered() bool {
+	status := &p.Request.Status
+	if !p.Rollout.Complete || status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed {
+		return false
+	}
+	return status.Phase.Terminal() || !timeOf(p.Stamp).Before(timeOf(status.CurrentRollout.Stamp))
 }
 
 // waived reports whether a person lets the others follow this very restart. Against a cluster policy that takes an override.
 func (m *machine) waived(of *v1alpha1.KickRequest) bool {
 	word := of.Spec.Proceed
-	return word != nil && word.Stamp == of.Status.CurrentRollout.Stamp &&
+	return word != nil && word.Stamp == of.Status.CurrentRollout.ID() &&
 		(!m.facts.Scope.ClusterAsksForCanaries() || word.Override && !m.settings.OverrideUnchecked)
 }
 
@@ -122,8 +174,9 @@ var lasting = []string{
 // most requests still show it closed.
 func (p *Peer) held(now time.Time) bool {
 	status := &p.Request.Status
+	closed := status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || timeOf(status.Gate.RequeueAt).After(now))
 	byOwner := status.Phase == v1alpha1.PhaseWaitingForOwner || status.Phase == v1alpha1.PhaseWaitingForApplicationSync ||
-		status.Owner != nil && status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || timeOf(status.Gate.RequeueAt).After(now))
+		status.Owner != nil && closed
 	return byOwner || p.Rollout.Paused || p.Rollout.Manual || p.Scope.Suspended() || p.Scope.DryRun() || !p.Scope.Open(now) ||
 		slices.Contains(lasting, status.Ready().Reason)
 }

@@ -172,7 +172,7 @@ type Step struct {
 func Next(status v1alpha1.KickRequestStatus, facts Facts, settings Settings, now time.Time) Step {
 	machine := newMachine(status, facts, settings, now)
 	step := machine.chronicle(&status, machine.keepHistory(machine.run()))
-	step.Found, step.Claim = machine.found, machine.claim(step.Need == NeedRoom)
+	step.Found, step.Claim = machine.found, machine.claim(step)
 	return step
 }
 

@@ -156,7 +156,7 @@ func canariesAllow(in Input, asked gate.Input) string {
 	if r := in.Request; role == "" && r != nil && r.Status.CurrentRollout != nil && r.Status.Ready().Status != metav1.ConditionTrue &&
 		!r.Status.Phase.Waiting() {
 		role = r.Status.CurrentRollout.Canary
-		if word := r.Spec.Proceed; word != nil && word.Stamp == r.Status.CurrentRollout.Stamp {
+		if word := r.Spec.Proceed; word != nil && word.Stamp == r.Status.CurrentRollout.ID() {
 			return word.RequestedBy + " has let the others go on"
 		}
 	}

@@ -1,0 +1,86 @@
+package histories
+
+import (
+	"maps"
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// withCanary adds a smaller workload to a scene. It reads the key a of the Secret db, and the ConfigMap.
+func withCanary(t *testing.T) (*scene, *workload) {
+	s := newScene(t, v1alpha1.Deployment, 1)
+	s.c.write(cfg, map[string]string{"a": contentMark})
+	s.c.pass(time.Minute)
+	small := s.c.create(workloadKey{v1alpha1.Deployment, "small"}, workloadSpec{replicas: 1, id: templateID{shape: 1}}, brisk)
+	s.policy(func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
+	s.lead()
+	s.c.pass(time.Minute)
+	return s, small
+}
+
+// set changes one key of the Secret db, and lets the consequences unfold.
+func (s *scene) set(key string) {
+	data := maps.Clone(s.c.sources[db].data)
+	data[key] += contentMark
+	s.c.write(db, data)
+	s.c.pass(time.Hour)
+}
+
+func (s *scene) expectHeld(w *workload) {
+	s.Helper()
+	if reason := reasonOf(&s.c.objects.request(w.key).Status); reason != v1alpha1.ReasonCanaryFailed || w.spec.id.stamp != "" {
+		s.Fatalf("%s\n%s is %s, with the stamp %q", s.j.story(), w.key, reason, w.spec.id.stamp)
+	}
+}
+
+func TestNothingButRecoveryLetsAChangePastAFailedCanary(t *testing.T) {
+	for name, then := range map[string]func(*scene, *workload){
+		"it is scaled to zero and back": func(s *scene, small *workload) {
+			for _, replicas := range []int32{0, 1} {
+				small.respec(func(spec *workloadSpec) { spec.replicas = replicas })
+				s.c.pass(time.Hour)
+			}
+		},
+		"it is rolled back":      func(_ *scene, small *workload) { small.respec(func(spec *workloadSpec) { spec.id.stamp = "" }) },
+		"another key changes":    func(s *scene, _ *workload) { s.set("b") },
+		"another source changes": func(s *scene, _ *workload) { s.c.write(cfg, map[string]string{"b": contentMark}) },
+		"the follower gets the label": func(s *scene, _ *workload) {
+			s.w.labels = map[string]string{v1alpha1.CanaryLabel: "true"}
+			s.w.moved()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, small := withCanary(t)
+			small.pace.stuck = true
+			s.set("a")
+			s.expectHeld(s.w)
+			then(s, small)
+			s.c.pass(time.Hour)
+			s.expectHeld(s.w)
+			small.pace.stuck = false
+			s.set("a")
+			s.expectPhase(v1alpha1.PhaseSucceeded)
+		})
+	}
+}
+
+func TestACanaryReadsTheKeyThatChanged(t *testing.T) {
+	s, small := withCanary(t)
+	s.w.pace.stuck = true
+	s.set("b")
+	s.expectHeld(small)
+}
+
+func TestACanaryThatHasPassedMayFailWithAnotherChange(t *testing.T) {
+	s, small := withCanary(t)
+	s.w.respec(func(spec *workloadSpec) { spec.paused = true })
+	s.set("a")
+	small.pace.stuck = true
+	s.c.write(cfg, map[string]string{"b": contentMark})
+	s.c.pass(time.Hour)
+	s.w.respec(func(spec *workloadSpec) { spec.paused = false })
+	s.c.pass(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+}
