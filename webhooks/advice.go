@@ -6,6 +6,9 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -84,6 +87,8 @@ func atSelection(a advised) []string {
 	switch {
 	case a.parsed.OnlyRestrains:
 		return nil
+	case a.parsed.Cluster && a.parsed.SelectsNamespace(labels.Set{corev1.LabelMetadataName: metav1.NamespaceSystem}):
+		where = "the selected namespaces, including kube-system"
 	case a.parsed.Cluster:
 		where = "the selected namespaces"
 	}

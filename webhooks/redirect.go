@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/wish"
 )
@@ -37,7 +40,7 @@ func (r *redirector) Handle(ctx context.Context, written admission.Request) admi
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
 		response.Warnings = append(response.Warnings,
-			fmt.Sprintf("KICK restarts this when %s permits. Follow it with: %s", decision.named(), command("wait", written)))
+			fmt.Sprintf("KICK restarts this %s. Follow it with: %s", r.when(ctx, written, decision), command("wait", written)))
 		return audited(response, decision)
 	})
 }
@@ -70,4 +73,20 @@ func (r *redirector) redirect(ctx context.Context, written admission.Request, ch
 		annotate(changed, wish.Annotation, carried)
 	}
 	return patched(written, changed).WithWarnings(warnings...), nil
+}
+
+// when says when a redirected restart can run. kubectl prints "restarted" next, even if that is ten days away.
+func (r *redirector) when(ctx context.Context, written admission.Request, decision verdict) string {
+	// The guard has just read both without an error.
+	policies, _ := r.guard.scopes.Policies(ctx, written.Namespace)
+	updated, _ := decodeRestartable(written.Object, written.Kind.Kind)
+	scope := policy.ScopeOf(policies, updated.Metadata.Labels)
+	switch block := gate.Evaluate(gate.Input{Scope: scope, Now: r.guard.clock.Now()}); {
+	case block != nil && block.OpensAt != "":
+		return fmt.Sprintf("at %s, when %s opens", block.OpensAt, strings.Join(block.Policies, " and "))
+	case len(scope.Policies) > 1:
+		return "when its policies permit"
+	default:
+		return "when " + decision.named() + " permits"
+	}
 }

@@ -185,11 +185,15 @@ func guardsOf(policies []policy.Policy, old, updated labels.Set) []guarding {
 	var guards []guarding
 	// A policy that only restrains must not send people to a dry run, which restarts nothing.
 	dry := policy.ScopeOf(policies, old).DryRun() && policy.ScopeOf(policies, updated).DryRun()
+	redirects := policy.ScopeOf(policies, updated).Where(func(p policy.Policy) bool { return p.Guard == v1alpha1.GuardRedirect }).Managed()
 	for _, p := range policies {
 		if !p.Reaches(old, policies) && !p.Reaches(updated, policies) || p.OnlyRestrains && (dry || p.DryRun && !p.Suspended) {
 			continue
 		}
 		mode := p.Guard
+		if p.OnlyRestrains && redirects && mode == v1alpha1.GuardEnforce {
+			mode = v1alpha1.GuardRedirect // A redirected restart waits for this policy too.
+		}
 		if mode == v1alpha1.GuardRedirect && !p.Reaches(updated, policies) {
 			mode = v1alpha1.GuardEnforce // The policy could not make the restart any more.
 		}

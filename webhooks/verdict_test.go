@@ -152,6 +152,7 @@ func TestAPolicyOfTheNamespaceCannotWeakenTheGuardOfAClusterPolicy(t *testing.T)
 	}{
 		"a freeze alone manages nothing":  {v1alpha1.ClusterKickPolicySpec{}, nil, allow},
 		"a freeze":                        {v1alpha1.ClusterKickPolicySpec{}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardOff}, deny},
+		"a freeze beside Redirect":        {v1alpha1.ClusterKickPolicySpec{Guard: v1alpha1.GuardEnforce}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardRedirect}, redirect},
 		"a suspended one":                 {v1alpha1.ClusterKickPolicySpec{Suspend: true}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardOff}, deny},
 		"a freeze beside a dry run":       {v1alpha1.ClusterKickPolicySpec{}, &v1alpha1.KickPolicySpec{DryRun: true}, warn},
 		"a managing one beside a dry run": {v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}}, &v1alpha1.KickPolicySpec{DryRun: true}, deny},

@@ -48,7 +48,8 @@ type ClusterKickPolicySpec struct {
 	// +kubebuilder:default={}
 	Restart Restart `json:"restart,omitzero"`
 
-	// guard is as in a KickPolicy. The strictest guard of a workload's policies applies.
+	// guard is as in a KickPolicy. The strictest guard of a workload's policies applies. Without discovery, Enforce yields to
+	// the Redirect of another policy.
 	//
 	// +optional
 	// +kubebuilder:default=Enforce

@@ -40,7 +40,9 @@ func (*ClusterKickPolicy) PolicyKind() string { return KindClusterPolicy }
 // Terms implements Policy. Without discovery they select every workload.
 func (p *ClusterKickPolicy) Terms() *KickPolicySpec {
 	s := &p.Spec
-	terms := &KickPolicySpec{Suspend: s.Suspend, DryRun: s.DryRun, Schedule: s.Schedule, GitOps: s.GitOps, Restart: s.Restart, Guard: s.Guard}
+	terms := &KickPolicySpec{
+		Suspend: s.Suspend, DryRun: s.DryRun, Schedule: s.Schedule, GitOps: s.GitOps, Restart: s.Restart, Guard: s.Guard,
+	}
 	if s.Discovery != nil {
 		terms.Discovery = *s.Discovery
 	}

@@ -93,7 +93,8 @@ func (s *session) previewOf(ctx context.Context, p v1alpha1.Policy, offline bool
 	}
 	whole := preview.Report{
 		Namespace: p.GetNamespace(), Policy: cmp.Or(p.GetName(), p.GetGenerateName()), Offline: offline,
-		Cluster: parsed.Cluster, OnlyRestrains: parsed.OnlyRestrains, Force: explain.ForceOf(policy.Scope{Policies: []policy.Policy{parsed}}),
+		Cluster: parsed.Cluster, OnlyRestrains: parsed.OnlyRestrains,
+		Force: explain.ForceOf(policy.Scope{Policies: []policy.Policy{parsed}}),
 	}
 	if offline {
 		whole.Schedule, whole.Warnings = preview.ScheduleOf(parsed.Schedule, time.Now()), webhooks.SpecAdvice(p.Terms(), parsed, time.Now())

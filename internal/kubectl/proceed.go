@@ -17,7 +17,7 @@ func newProceed(c *connection) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "proceed KIND/NAME",
 		Short: "Let the workloads go on that wait for a canary",
-		Long: "Lets all workloads go on that wait for the present restart of a canary, as if that restart had succeeded. Name the canary,\n" +
+		Long: "Lets all workloads go on that wait for the present restart of a canary, as if it had succeeded. Name the canary,\n" +
 			"or any workload that waits for it. Windows and limits still apply, and the next change gets its canary again.",
 		Example: "  kubectl kick proceed deployment/router -n shop",
 		Args:    cobra.RangeArgs(1, 2),
@@ -90,6 +90,6 @@ func trialOf(
 
 // begun reports whether the restart on record is the one that a follower waits for.
 func begun(canary *v1alpha1.KickRequestStatus, follower *v1alpha1.Gate) bool {
-	return canary.CurrentRollout != nil &&
-		(canary.Phase == v1alpha1.PhaseExecuting || canary.Phase == v1alpha1.PhaseSucceeded || follower.Reason == v1alpha1.ReasonCanaryFailed)
+	stamped := canary.Phase == v1alpha1.PhaseExecuting || canary.Phase == v1alpha1.PhaseSucceeded
+	return canary.CurrentRollout != nil && (stamped || follower.Reason == v1alpha1.ReasonCanaryFailed)
 }

@@ -121,7 +121,7 @@ func (s *session) askAll(
 				restarts = append(restarts, asked{request: written, scope: scope})
 			}
 		case len(chosen.named) > 0:
-			failures = errors.Join(failures, fmt.Errorf("%s is not managed: no KickPolicy of namespace %s selects it, "+
+			failures = errors.Join(failures, fmt.Errorf("%s is not managed: no policy selects it in namespace %s, "+
 				"so KICK does not restart it; `kubectl rollout restart` does", name, s.namespace))
 		default:
 			s.say("%s: skipped, because no policy selects it", name)

@@ -168,7 +168,7 @@ func (w *waiter) look(ctx context.Context) (seen, error) {
 	}
 	gathered := look.gathered
 	if !gathered.Scope.Managed() {
-		return seen{}, fmt.Errorf("%s is not managed: no KickPolicy of namespace %s selects it, so KICK brings no change to its Pods",
+		return seen{}, fmt.Errorf("%s is not managed: no policy selects it in namespace %s, so KICK brings no change to its Pods",
 			shown(w.key.Kind, w.key.Name), w.key.Namespace)
 	}
 	if !gathered.Evidence.PodsRead || !gathered.Evidence.RevisionRead {

@@ -10,11 +10,14 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -164,5 +167,22 @@ func TestKillAtEachWriteOfACertificateThatEndsFirst(t *testing.T) {
 			return errors.Join(create(ctx, secret(namespace, "db", "before"), everything(namespace)), merge(ctx, everything(namespace), frozen),
 				renew(ctx, namespace, 0), adopt(ctx, namespace))
 		},
+	})
+}
+
+func TestWithoutTheRightToBudgetsKICKSaysSoAndRestarts(t *testing.T) {
+	rights := rightsIn(t, kickUser, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}})
+	giveBack := rights[slices.IndexFunc(rights, func(r right) bool { return r.verb == "watch" && r.resource == "poddisruptionbudgets" })].take(t)
+	defer giveBack()
+	alone(t)
+	ctx, namespace := t.Context(), newNamespace(t)
+	must(t, errors.Join(adopt(ctx, namespace), changeSource(ctx, namespace, 1)))
+	eventually(t, func() error {
+		var warnings corev1.EventList
+		err := k8s.List(ctx, &warnings, client.InNamespace(namespace), client.MatchingFields{"reason": "DisruptionBudgetsUnseen"})
+		if len(warnings.Items) == 0 {
+			return errors.Join(err, errors.New("no event names the missing right"))
+		}
+		return webSucceeded(ctx, namespace)
 	})
 }

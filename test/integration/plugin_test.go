@@ -179,7 +179,7 @@ var _ = Describe("kubectl kick restart", func() {
 		create(ctx, deployment(namespace, "web"))
 		_, complaints, err := kick(ctx, "restart", "deployment/web", "-n", namespace)
 		Expect(err).To(HaveOccurred())
-		Expect(complaints).To(ContainSubstring("no KickPolicy"))
+		Expect(complaints).To(ContainSubstring("no policy selects it"))
 	}, NodeTimeout(patience))
 })
 

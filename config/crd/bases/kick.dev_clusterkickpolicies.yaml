@@ -222,8 +222,9 @@ spec:
                 type: object
               guard:
                 default: Enforce
-                description: guard is as in a KickPolicy. The strictest guard of a
-                  workload's policies applies.
+                description: |-
+                  guard is as in a KickPolicy. The strictest guard of a workload's policies applies. Without discovery, Enforce yields to
+                  the Redirect of another policy.
                 enum:
                 - Enforce
                 - Redirect

@@ -164,8 +164,8 @@ func rebase(record Record, sight Sight, now time.Time) Record {
 	}
 	next.Keys = record.Keys.rebase(sight.Keys, next.ChangedAt, written)
 	next.LastWrite, next.CreatedAt = instant.Latest(next.LastWrite, record.LastWrite), record.CreatedAt
-	next.Certificates = record.Certificates
-	if next.Gaps, next.ContentAt = record.Gaps, record.ContentAt; len(next.Gaps) > 0 && (written || next.ChangedAt.After(record.ChangedAt)) {
+	next.Certificates, next.Gaps, next.ContentAt = record.Certificates, record.Gaps, record.ContentAt
+	if len(next.Gaps) > 0 && (written || next.ChangedAt.After(record.ChangedAt)) {
 		next.ContentAt = next.ChangedAt
 	}
 	return next

@@ -2,6 +2,7 @@ package request
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,12 +16,7 @@ import (
 // noteCertificate records which certificate the stale Pods run on, where windows can keep its renewal from them. The record is as
 // good as the finding that the Pods are stale, so a long wait lists no Pods.
 func (m *machine) noteCertificate(recalled bool) Need {
-	var renewed []deps.Source
-	for _, source := range m.brings.Newest() {
-		if len(m.facts.Renewals[source]) > 0 {
-			renewed = append(renewed, source)
-		}
-	}
+	renewed := slices.DeleteFunc(m.brings.Newest(), func(source deps.Source) bool { return len(m.facts.Renewals[source]) == 0 })
 	known, latest := m.status.Certificate, m.status.LatestObservedDependencyChange
 	switch {
 	case len(renewed) == 0 || known == nil && m.facts.Scope.Open(m.now) && len(m.facts.Scope.Providers()) == 0:
@@ -72,7 +68,8 @@ func (m *machine) certificateEnd() time.Time {
 func (m *machine) warnOfCertificate(block *gate.Block) {
 	endsAt, running := m.certificateEnd(), m.status.Certificate
 	closed := block.Reason == v1alpha1.ReasonOutsideSchedule || block.Reason == v1alpha1.ReasonNeverOpens
-	if opensAt := timeOf(block.OpensAt); endsAt.IsZero() || !closed || !block.ForCertificate && !opensAt.IsZero() && opensAt.Before(endsAt) {
+	inTime := !block.ForCertificate && block.OpensAt != "" && timeOf(block.OpensAt).Before(endsAt)
+	if endsAt.IsZero() || !closed || inTime {
 		return
 	}
 	block.Message += fmt.Sprintf("; the Pods run on a certificate of %s %s that ends at %s",

@@ -139,7 +139,8 @@ func (m *machine) waitForGate(block *gate.Block) Step {
 	m.warnOfCertificate(block)
 	step := m.waitWith(block.Phase, block.Reason, block.Message)
 	step.Status.Gate = &v1alpha1.Gate{
-		Reason: block.Reason, Message: cut(block.Message, maxMessage), RequeueAt: block.OpensAt, Policies: block.Policies, Canary: block.Canary,
+		Reason: block.Reason, Message: cut(block.Message, maxMessage), RequeueAt: block.OpensAt,
+		Policies: block.Policies, Canary: block.Canary,
 	}
 	if block.Canary != "" {
 		step.Awaited = m.canaries().Awaited

@@ -87,6 +87,8 @@ func decideLive(t rapid.TB, w *world, live gitops.Facts) request.Step {
 	for range 6 {
 		step := request.Next(w.status, facts, settings, w.now)
 		switch step.Need {
+		case request.NeedBudgetPods, request.NeedPeers:
+			panic("these tests have no budgets and no canaries")
 		case request.NeedLive:
 			facts.Live, facts.Owners = true, live
 		case request.NeedRevision:

@@ -99,6 +99,8 @@ func (w *world) decide() request.Step {
 	for range 7 {
 		step := request.Next(w.status, facts, w.settings, w.now)
 		switch step.Need {
+		case request.NeedBudgetPods, request.NeedPeers:
+			panic("these tests have no budgets and no canaries")
 		case request.NeedLive:
 			facts.Live = true
 		case request.NeedRoom:

@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -79,5 +80,13 @@ func (w Wish) Manual(r *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
 	if held := r.Spec.Manual; held != nil && (held.RequestedAt.After(w.At) || held.Override && request.ManualWaits(r)) {
 		return held
 	}
-	return &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(w.At), RequestedBy: w.By, Reason: "redirected by the guard"}
+	reason := "redirected by the guard"
+	switch held := r.Spec.Manual; {
+	case held == nil || held.Reason == "" || !request.ManualWaits(r):
+	case strings.HasPrefix(held.Reason, reason):
+		reason = held.Reason
+	default: // The history would lose the reason of the waiting restart.
+		reason = fmt.Sprintf("%s; %.200s had asked: %.700s", reason, held.RequestedBy, held.Reason)
+	}
+	return &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(w.At), RequestedBy: w.By, Reason: reason}
 }

@@ -54,7 +54,8 @@ func (p *Patient) policies(ctx context.Context) {
 			outside = append(outside, nameOf(of))
 		case stalled != nil && stalled.Status == metav1.ConditionTrue:
 			bad++
-			p.found(Problem, "mend the policy; kubectl kick preview -f checks it before", "%s, %s: %s", nameOf(of), stalled.Reason, stalled.Message)
+			p.found(Problem, "mend the policy; kubectl kick preview -f checks it before",
+				"%s, %s: %s", nameOf(of), stalled.Reason, stalled.Message)
 		default:
 			inForce[of.PolicyKind()]++
 			p.oversights(nameOf(of), of.State().Conditions)

@@ -63,7 +63,7 @@ func (r *Reloader) notes() []string {
 	note(r.WebhookURL != "", "calls a webhook when a source changes, and restarts nothing (--webhook-url). "+
 		"A KickNotification tells others of what KICK restarts.")
 	note(r.WebhookURL == "" && r.AutoReloadAll, "restarts every workload that does not say otherwise (--auto-reload-all). "+
-		"The policies select what is made later in their namespaces, too; a new namespace needs a policy of its own.")
+		"The policies select what is made later in their namespaces, too; only a ClusterKickPolicy covers new namespaces.")
 	note(r.ReloadOnDelete, "also restarts workloads when a source is deleted (--reload-on-delete). "+
 		"KICK does not, since new Pods may not start without it.")
 	if _, said := labelSelector(r.sources); !said {

@@ -143,8 +143,8 @@ spec:
                     minLength: 1
                     type: string
                   stamp:
-                    description: stamp names the restart, as status.currentRollout.stamp
-                      does. A later restart counts again.
+                    description: stamp names the restart, by the stamp of status.currentRollout
+                      or else by its startedAt. A later restart counts again.
                     maxLength: 64
                     minLength: 1
                     type: string
