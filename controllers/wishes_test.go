@@ -3,6 +3,7 @@ package controllers
 import (
 	"errors"
 	"testing"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
@@ -55,5 +56,14 @@ func TestAWishThatCannotBeRemovedDoesNotHoldUpItsRequest(t *testing.T) {
 	s.must(s.try("web"), s.try("web"))
 	if got := s.decide("web"); got != v1alpha1.ReasonRestartDenied {
 		t.Errorf("the request shows %s", got)
+	}
+}
+
+func TestAWishThatARollbackBringsBackDaysLaterIsDropped(t *testing.T) {
+	s := redirected(t)
+	s.clock.Step(48 * time.Hour)
+	s.must(s.try("web"))
+	if manual := get(s, "deployment-web", &v1alpha1.KickRequest{}).Spec.Manual; manual != nil || len(s.deployment("web").Annotations) > 0 {
+		t.Errorf("asked %+v, annotations %v", manual, s.deployment("web").Annotations)
 	}
 }

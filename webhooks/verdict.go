@@ -179,27 +179,28 @@ func strictness(mode v1alpha1.GuardMode) int {
 	}
 }
 
-// guardsOf returns the policies that select the workload before or after the write. Removing a label in the same write
+// guardsOf returns the policies that reach the workload before or after the write. Removing a label in the same write
 // therefore does not bypass the guard.
 func guardsOf(policies []policy.Policy, old, updated labels.Set) []guarding {
-	var guards []guarding
-	// A policy that only restrains must not send people to a dry run, which restarts nothing.
-	dry := policy.ScopeOf(policies, old).DryRun() && policy.ScopeOf(policies, updated).DryRun()
-	redirects := policy.ScopeOf(policies, updated).Where(func(p policy.Policy) bool { return p.Guard == v1alpha1.GuardRedirect }).Managed()
+	var managing, restraining []guarding
 	for _, p := range policies {
-		if !p.Reaches(old, policies) && !p.Reaches(updated, policies) || p.OnlyRestrains && (dry || p.DryRun && !p.Suspended) {
-			continue
+		guard := guarding{policy: p.Name, mode: p.Guard, cluster: p.Cluster, suspended: p.Suspended, dryRun: p.DryRun}
+		stays := p.Reaches(updated, policies)
+		if guard.mode == v1alpha1.GuardRedirect && !stays {
+			guard.mode = v1alpha1.GuardEnforce // The policy could not make the restart any more.
 		}
-		mode := p.Guard
-		if p.OnlyRestrains && redirects && mode == v1alpha1.GuardEnforce {
-			mode = v1alpha1.GuardRedirect // A redirected restart waits for this policy too.
+		switch {
+		case !stays && !p.Reaches(old, policies):
+		case p.OnlyRestrains:
+			restraining = append(restraining, guard)
+		default:
+			managing = append(managing, guard)
 		}
-		if mode == v1alpha1.GuardRedirect && !p.Reaches(updated, policies) {
-			mode = v1alpha1.GuardEnforce // The policy could not make the restart any more.
-		}
-		guards = append(guards, guarding{
-			policy: p.Name, mode: mode, cluster: p.Cluster, suspended: p.Suspended, dryRun: p.DryRun,
-		})
 	}
-	return guards
+	// A policy that only restrains can only tighten the guard. A redirected restart waits for it anyway, and a dry run has no restart
+	// to send people to.
+	deciding, _ := strictest(managing)
+	return append(managing, slices.DeleteFunc(restraining, func(g guarding) bool {
+		return g.dryRun || deciding.dryRun || deciding.mode == v1alpha1.GuardRedirect || strictness(g.mode) <= strictness(deciding.mode)
+	})...)
 }

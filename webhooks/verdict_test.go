@@ -150,12 +150,13 @@ func TestAPolicyOfTheNamespaceCannotWeakenTheGuardOfAClusterPolicy(t *testing.T)
 		own     *v1alpha1.KickPolicySpec
 		want    effect
 	}{
-		"a freeze alone manages nothing":  {v1alpha1.ClusterKickPolicySpec{}, nil, allow},
-		"a freeze":                        {v1alpha1.ClusterKickPolicySpec{}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardOff}, deny},
-		"a freeze beside Redirect":        {v1alpha1.ClusterKickPolicySpec{Guard: v1alpha1.GuardEnforce}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardRedirect}, redirect},
-		"a suspended one":                 {v1alpha1.ClusterKickPolicySpec{Suspend: true}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardOff}, deny},
-		"a freeze beside a dry run":       {v1alpha1.ClusterKickPolicySpec{}, &v1alpha1.KickPolicySpec{DryRun: true}, warn},
-		"a managing one beside a dry run": {v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}}, &v1alpha1.KickPolicySpec{DryRun: true}, deny},
+		"a freeze alone manages nothing":      {v1alpha1.ClusterKickPolicySpec{}, nil, allow},
+		"a freeze":                            {v1alpha1.ClusterKickPolicySpec{}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardOff}, deny},
+		"a freeze beside Redirect":            {v1alpha1.ClusterKickPolicySpec{Guard: v1alpha1.GuardEnforce}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardRedirect}, redirect},
+		"a lax one beside a suspended policy": {v1alpha1.ClusterKickPolicySpec{Guard: v1alpha1.GuardOff}, &v1alpha1.KickPolicySpec{Suspend: true}, deny},
+		"a suspended one":                     {v1alpha1.ClusterKickPolicySpec{Suspend: true}, &v1alpha1.KickPolicySpec{Guard: v1alpha1.GuardOff}, deny},
+		"a freeze beside a dry run":           {v1alpha1.ClusterKickPolicySpec{}, &v1alpha1.KickPolicySpec{DryRun: true}, warn},
+		"a managing one beside a dry run":     {v1alpha1.ClusterKickPolicySpec{Discovery: &v1alpha1.Discovery{}}, &v1alpha1.KickPolicySpec{DryRun: true}, deny},
 	} {
 		cluster, _ := policy.Parse(&v1alpha1.ClusterKickPolicy{Spec: tc.cluster})
 		policies := []policy.Policy{cluster}

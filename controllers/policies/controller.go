@@ -109,6 +109,9 @@ func (r *Controller) conditions(
 		message = "the policy is in force as a dry run: it restarts nothing"
 	case parsed.Suspended:
 		reason, message = v1alpha1.ReasonSuspended, "changes are observed, restarts wait until spec.suspend is false"
+		if !parsed.Cluster {
+			message += ", except where an active policy manages the workload too"
+		}
 	case r.lacksProvider(ctx, parsed):
 		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
 		reason, message = v1alpha1.ReasonProviderUnavailable, gitops.NotInstalled(parsed.Provider)

@@ -26,6 +26,8 @@ func (c *Controller) takeWish(ctx context.Context, target *workload.Workload, pr
 	switch carried := wish.In(annotations); {
 	case !carried.Genuine(c.Ledger.Key().Secret, target.UID()):
 		ctrl.LoggerFrom(ctx).Info("ignoring a restart that admission has not signed", "annotation", wish.Annotation)
+	case carried.Expired(c.Clock.Now()):
+		ctrl.LoggerFrom(ctx).Info("ignoring a redirected restart that is more than a day old", "by", carried.By, "at", carried.At)
 	case present == nil || !carried.TakenBy(present):
 		if err := c.recordWish(ctx, target, present); err != nil {
 			return false, err

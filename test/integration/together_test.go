@@ -183,14 +183,16 @@ var _ = Describe("An emptied source", func() {
 	}, NodeTimeout(patience*2))
 })
 
-// renewedTooLate makes a workload whose certificate ends in two hours, and renews it twice before a window in six hours.
+// renewedTooLate makes a workload whose certificate ends in two hours, and renews it more often than the ledger remembers. The
+// next window is in six hours.
 func renewedTooLate(ctx context.Context, namespace string) (gateway client.Object, endsAt time.Time) {
 	GinkgoHelper()
 	ca := newAuthority()
 	running, source := ca.issue(namespace, 2*time.Hour), secret(namespace, "gateway-tls", "1")
 	source.Data[corev1.TLSCertKey], gateway = running.certificate, deployment(namespace, "gateway", secretVolume("gateway-tls"))
 	governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule, _ = nextNight() }, source, gateway)
-	for _, valid := range []time.Duration{20 * time.Hour, 21 * time.Hour} {
+	for n := range time.Duration(10) {
+		valid := (10 + n) * time.Hour
 		change(ctx, source, func(s *corev1.Secret) { s.Data[corev1.TLSCertKey] = ca.issue(namespace, valid).certificate })
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, gateway)
 	}

@@ -126,17 +126,12 @@ func (b Budget) missing(workload rollout.State, changed []deps.Source) string {
 	}
 }
 
-// cures reports whether all Pods are down for want of the change, and the restart replaces some of them. The new Pods of a rollout
-// that is stuck halfway count too: they may have met bad content, and only another rollout replaces them.
+// cures reports whether the restart replaces Pods that are down for want of the change, and no Pod is down for another reason. A
+// rollout that is stuck halfway may always be replaced: it holds its share of the budget already, and only another one gives it back.
 func cures(down []Pod, workload rollout.State, changed []deps.Source) bool {
 	halfway := workload.Progress.Replaced > 0 && workload.Progress.Remaining > 0 && !workload.Partial
-	own := false
-	for _, pod := range down {
-		awaits := slices.ContainsFunc(pod.Awaits, func(source deps.Source) bool { return slices.Contains(changed, source) })
-		if curable := awaits || pod.Own && halfway; !curable {
-			return false
-		}
-		own = own || pod.Own
+	otherwise := func(pod Pod) bool {
+		return !slices.ContainsFunc(pod.Awaits, func(source deps.Source) bool { return slices.Contains(changed, source) })
 	}
-	return own
+	return slices.ContainsFunc(down, func(pod Pod) bool { return pod.Own }) && (halfway || !slices.ContainsFunc(down, otherwise))
 }

@@ -34,6 +34,7 @@ func TestWhenABudgetHoldsARestart(t *testing.T) {
 		"the neighbour needs the cure": {2, []Pod{up, up, awaiting(foreign, db)}, healthy, "Pod foreign is not ready"},
 		"the cure helps only one":      {2, []Pod{up, awaiting(down, db), foreign}, degraded, "Pod own and 1 more are not ready"},
 		"stuck on bad content":         {2, []Pod{up, up, down}, halfway, ""},
+		"the neighbour is stuck too":   {2, []Pod{up, up, down, foreign}, halfway, ""},
 		"nothing left to lose":         {2, []Pod{up, up, down}, rollout.State{Missing: 1}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -28,6 +28,9 @@ func CertificateEnd(text []byte) time.Time {
 		if certificate, err := x509.ParseCertificate(block.Bytes); err == nil {
 			return certificate.NotAfter
 		}
+		if block.Type == "CERTIFICATE" {
+			break // The next one is its issuer's, which ends much later.
+		}
 	}
 	return time.Time{}
 }

@@ -40,6 +40,10 @@ func (m *machine) firstToEnd(sources []deps.Source) *v1alpha1.RunningCertificate
 			held = held[1:]
 		}
 		running := &v1alpha1.RunningCertificate{Kind: source.Kind, Name: source.Name, EndsAt: metav1.NewTime(held[0].EndsAt)}
+		if known := m.status.Certificate; known != nil && known.Kind == source.Kind && known.Name == source.Name &&
+			freshness.ReadBefore(source, held[0].Since, m.facts.Evidence.Pods) {
+			running = known // The Pods are older than all that the ledger still holds.
+		}
 		if !running.EndsAt.IsZero() && (!m.renewable(first) || m.renewable(running) && running.EndsAt.Before(&first.EndsAt)) {
 			first = running
 		}

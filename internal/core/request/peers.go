@@ -106,10 +106,29 @@ func (p *Peer) tryOf(change freshness.Changes) (found *try) {
 			found.succeeded, found.movedOn, found.failed = record.Result == v1alpha1.ReasonSucceeded, i > 0, record.Failure != ""
 		}
 	}
-	if found == nil && p.stamped() { // The history does not have the restart yet, or does not name all its sources.
+	switch {
+	case found != nil:
+		return found
+	case p.stamped(): // The history does not have the restart yet, or does not name all its sources.
 		return &try{at: timeOf(status.CurrentRollout.Stamp), succeeded: status.Phase == v1alpha1.PhaseSucceeded}
+	case p.stillCrashes(change):
+		return &try{at: status.History[0].StartedAt.Time, failed: true}
+	default:
+		return nil
 	}
-	return found
+}
+
+// stillCrashes reports whether the peer is down since a restart for an earlier change of the source. It needs no other restart,
+// because its containers try the new content at each start.
+func (p *Peer) stillCrashes(change freshness.Changes) bool {
+	status := &p.Request.Status
+	if status.Phase != v1alpha1.PhaseNoLongerRequired || p.Rollout.Complete || len(status.History) == 0 {
+		return false
+	}
+	last := &status.History[0]
+	return last.Result != v1alpha1.ReasonSucceeded && slices.ContainsFunc(last.Sources, func(s v1alpha1.SourceChange) bool {
+		return !change[deps.Source{Kind: s.Kind, Name: s.Name}].IsZero()
+	})
 }
 
 // stamped reports whether the restart on record was made, or is being written.
@@ -177,6 +196,7 @@ func (p *Peer) held(now time.Time) bool {
 	closed := status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || timeOf(status.Gate.RequeueAt).After(now))
 	byOwner := status.Phase == v1alpha1.PhaseWaitingForOwner || status.Phase == v1alpha1.PhaseWaitingForApplicationSync ||
 		status.Owner != nil && closed
-	return byOwner || p.Rollout.Paused || p.Rollout.Manual || p.Scope.Suspended() || p.Scope.DryRun() || !p.Scope.Open(now) ||
+	return byOwner || p.Rollout.Paused || p.Rollout.Manual || p.Scope.Suspended() || p.Scope.DryRun() ||
+		!p.Scope.Open(now) && (status.Certificate == nil || closed) || // schedule.expiry may have opened it.
 		slices.Contains(lasting, status.Ready().Reason)
 }

@@ -67,6 +67,9 @@ func (w Wish) signature(key []byte, workload types.UID) []byte {
 // their Deployment, and kubectl rollout undo copies them back.
 func (w Wish) TakenBy(r *v1alpha1.KickRequest) bool { return !w.At.After(In(r.Annotations).At) }
 
+// Expired reports whether the wish may have outlived the request that took it.
+func (w Wish) Expired(now time.Time) bool { return now.Sub(w.At) > request.DefaultTTL }
+
 // Repeats reports whether the last wish of the request had the same stamp. Kubernetes restarts once for one value, too. A tool that
 // keeps writing its value would otherwise restart the workload without end.
 func (w Wish) Repeats(r *v1alpha1.KickRequest) bool {
