@@ -46,7 +46,7 @@ func newTestNotification(c *connection) *cobra.Command {
 			return nil
 		}),
 	}
-	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "How long to wait for the result")
+	durationFlag(cmd, &timeout, "timeout", time.Minute, "How long to wait for the result")
 	return cmd
 }
 

@@ -49,13 +49,13 @@ func (r *policyReader) List(ctx context.Context, list client.ObjectList, options
 	switch list := list.(type) {
 	case *v1alpha1.KickPolicyList:
 		if tried, is := r.tried.(*v1alpha1.KickPolicy); is {
-			others := slices.DeleteFunc(list.Items, func(p v1alpha1.KickPolicy) bool { return p.Name == tried.Name })
-			list.Items = append(others, *tried)
+			list.Items = slices.DeleteFunc(list.Items, func(p v1alpha1.KickPolicy) bool { return p.Name == tried.Name })
+			list.Items = append(list.Items, *tried)
 		}
 	case *v1alpha1.ClusterKickPolicyList:
 		if tried, is := r.tried.(*v1alpha1.ClusterKickPolicy); is {
-			others := slices.DeleteFunc(list.Items, func(p v1alpha1.ClusterKickPolicy) bool { return p.Name == tried.Name })
-			list.Items = append(others, *tried)
+			list.Items = slices.DeleteFunc(list.Items, func(p v1alpha1.ClusterKickPolicy) bool { return p.Name == tried.Name })
+			list.Items = append(list.Items, *tried)
 		}
 		if apierrors.IsForbidden(err) {
 			r.unseen, err = "ClusterKickPolicies: you may not list them, so KICK may know more policies than are shown", nil

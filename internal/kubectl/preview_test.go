@@ -82,7 +82,7 @@ func TestArgumentsAreChecked(t *testing.T) {
 		"another kind":   {[]string{"explain", "job/web"}, "deployment, statefulset or daemonset"},
 		"no name":        {[]string{"explain", "deployment/"}, "write deployment/NAME"},
 		"no workload":    {[]string{"wait"}, "wait needs a workload"},
-		"no duration":    {[]string{"wait", "deployment/web", "--timeout", "soon"}, "invalid duration"},
+		"no duration":    {[]string{"wait", "deployment/web", "--timeout", "soon"}, "write numbers with the units"},
 		"no format":      {[]string{"status", "-o", "xml"}, "must be one of text, wide, json, yaml"},
 		"too few days":   {[]string{"calendar", "web", "--days", "0"}, "between 1 and 366"},
 		"a wrong zone":   {[]string{"calendar", "web", "--time-zone", "Mars/Base"}, "Europe/Berlin"},

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -66,7 +67,7 @@ func newRestart(c *connection) *cobra.Command {
 	flags.BoolVar(&options.override, "override", false, "Do not wait for closed windows, GitOps, disruption budgets and canaries")
 	flags.BoolVar(&options.withdraw, "withdraw", false, "Take back restarts by hand that have not begun")
 	flags.BoolVar(&options.wait, "wait", false, "Wait until the restarts are live, and fail if one fails")
-	flags.DurationVar(&options.timeout, "timeout", 0, "With --wait, how long to wait; 0 for as long as it takes")
+	durationFlag(cmd, &options.timeout, "timeout", 0, "With --wait, how long to wait; 0 for as long as it takes")
 	return cmd
 }
 
@@ -172,6 +173,9 @@ func (s *session) ask(ctx context.Context, target *workload.Workload, manual *v1
 		}
 	})
 	name := shown(target.Key.Kind, target.Key.Name)
+	if apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook") {
+		return nil, fmt.Errorf("ask for a restart of %s: a webhook does not answer; `kubectl kick doctor` tells if KICK is down: %w", name, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("ask for a restart of %s: %w", name, err)
 	}

@@ -86,6 +86,9 @@ func (s *session) status(ctx context.Context, options statusOptions, arguments [
 	if len(found) == 0 {
 		s.remark("%s", s.nothing(options, arguments))
 	}
+	if failed := hiddenFailures(list.Items, wanted); failed > 0 && len(arguments) == 0 {
+		s.remark("Failed restarts: %d; --ended shows them.", failed)
+	}
 	if !options.watch {
 		return nil
 	}
@@ -95,6 +98,15 @@ func (s *session) status(ctx context.Context, options statusOptions, arguments [
 		}
 		return false, s.showChange(ctx, table, kind, r)
 	})
+}
+
+func hiddenFailures(requests []v1alpha1.KickRequest, wanted func(*v1alpha1.KickRequest) bool) (failed int) {
+	for i := range requests {
+		if requests[i].Status.Phase == v1alpha1.PhaseFailed && !wanted(&requests[i]) {
+			failed++
+		}
+	}
+	return failed
 }
 
 // showChange prints a changed request, even if it has ended. For a deleted request it prints a remark.

@@ -97,6 +97,8 @@ func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
 		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "api"}},
 		Status:     v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate},
 	}
+	failed := waiting.DeepCopy()
+	failed.Namespace, failed.Status.Phase = "bank", v1alpha1.PhaseFailed
 	for name, tc := range map[string]struct {
 		options   statusOptions
 		arguments []string
@@ -105,12 +107,14 @@ func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
 		"one workload":             {statusOptions{}, []string{"deployment/web"}, "There is no request of deployment/web in namespace shop.\n"},
 		"one workload, everywhere": {statusOptions{everywhere: true}, []string{"deploy", "web"}, "There is no request of deployment/web in any namespace.\n"},
 		"all of the namespace":     {statusOptions{}, nil, ""},
+		"with a hidden failure":    {statusOptions{everywhere: true}, nil, "Failed restarts: 1; --ended shows them.\n"},
+		"with a shown failure":     {statusOptions{everywhere: true, ended: true}, nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out, remarks bytes.Buffer
 			s := &session{
 				connection: &connection{streams: genericiooptions.IOStreams{Out: &out, ErrOut: &remarks}},
-				client:     fake.NewClientBuilder().WithScheme(scheme()).WithObjects(waiting).Build(),
+				client:     fake.NewClientBuilder().WithScheme(scheme()).WithObjects(waiting, failed).Build(),
 				clock:      servertime.New(testingclock.NewFakePassiveClock(time.Unix(0, 0))), namespace: "shop",
 			}
 			if err := s.status(t.Context(), tc.options, tc.arguments); err != nil {

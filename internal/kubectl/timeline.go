@@ -38,11 +38,7 @@ func newTimeline(c *connection) *cobra.Command {
 		}),
 	}
 	cmd.Flags().BoolVarP(&options.everywhere, "all-namespaces", "A", false, "Look at all namespaces")
-	cmd.Flags().Func("since", "Look back for this `duration`, such as 2h or 7d (default: a day, or as far as the requests remember)",
-		func(text string) (err error) {
-			since, err = v1alpha1.ParseDuration(text)
-			return err
-		})
+	durationFlag(cmd, &since, "since", 0, "How far to look back, such as 2h or 7d (default: a day, or as far as the requests remember)")
 	formatFlag(cmd, &as, formatText, formatSVG, formatHTML, formatJSON, formatYAML)
 	return cmd
 }

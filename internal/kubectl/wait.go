@@ -42,7 +42,7 @@ func newWait(c *connection) *cobra.Command {
 			return s.waitFor(ctx, key)
 		}),
 	}
-	cmd.Flags().DurationVar(&timeout, "timeout", 0, "How long to wait; 0 for as long as it takes")
+	durationFlag(cmd, &timeout, "timeout", 0, "How long to wait; 0 for as long as it takes")
 	return cmd
 }
 

@@ -191,8 +191,8 @@ func renewedTooLate(ctx context.Context, namespace string) (gateway client.Objec
 	running, source := ca.issue(namespace, 2*time.Hour), secret(namespace, "gateway-tls", "1")
 	source.Data[corev1.TLSCertKey], gateway = running.certificate, deployment(namespace, "gateway", secretVolume("gateway-tls"))
 	governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule, _ = nextNight() }, source, gateway)
-	for n := range time.Duration(10) {
-		valid := (10 + n) * time.Hour
+	for n := range 10 {
+		valid := time.Duration(10+n) * time.Hour
 		change(ctx, source, func(s *corev1.Secret) { s.Data[corev1.TLSCertKey] = ca.issue(namespace, valid).certificate })
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, gateway)
 	}

@@ -179,7 +179,7 @@ func missingSource(input Input) *Block {
 	return &Block{
 		Phase:  v1alpha1.PhaseWaitingForGate,
 		Reason: v1alpha1.ReasonMissingSource,
-		Message: fmt.Sprintf("new Pods would not start without %s; create it, or mark the reference as optional",
+		Message: fmt.Sprintf("new Pods would not start without %s; provide it, or mark the reference as optional",
 			strings.Join(input.Missing, ", ")),
 	}
 }

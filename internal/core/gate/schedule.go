@@ -64,7 +64,7 @@ func freezes(input Input) string {
 	var text strings.Builder
 	for _, policy := range input.Scope.Policies {
 		if freeze := policy.Schedule.Freeze(input.Now); freeze != "" {
-			fmt.Fprintf(&text, "; policy %s is %s", policy.Name, freeze)
+			fmt.Fprintf(&text, "; %s is %s", policy.Name, freeze)
 		}
 	}
 	return text.String()

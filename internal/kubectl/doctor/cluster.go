@@ -205,6 +205,8 @@ func (p *Patient) leader(ctx context.Context) {
 		p.found(Problem, remedy, "no replica has ever led: there is no Lease %s/kick", p.Namespace)
 	case err != nil:
 		p.failed(err, "the Lease kick")
+	case handedOver(&lease.Spec, p.Now()):
+		p.found(Warning, "run kubectl kick doctor again in a few seconds", "the leader has just stepped down, as it does in an upgrade")
 	case lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "" || lease.Spec.RenewTime == nil:
 		p.found(Problem, remedy, "no replica leads, so nothing is restarted")
 	default:
@@ -215,6 +217,12 @@ func (p *Patient) leader(ctx context.Context) {
 		}
 		p.ok("%s leads", holder)
 	}
+}
+
+// handedOver reports whether the leader released the Lease so recently that no other replica may have noticed yet.
+func handedOver(lease *coordinationv1.LeaseSpec, now time.Time) bool {
+	released := lease.HolderIdentity == nil || *lease.HolderIdentity == ""
+	return released && lease.RenewTime != nil && now.Sub(lease.RenewTime.Time) <= leaseDuration
 }
 
 func (p *Patient) ledger(ctx context.Context) {

@@ -257,6 +257,9 @@ var cases = map[string]struct {
 	"a leader gone": {func(_ *testing.T, h *hospital) {
 		get[*coordinationv1.Lease](h).Spec.RenewTime = &metav1.MicroTime{Time: noon.Add(-time.Minute)}
 	}, true, []string{"no replica leads", "1m0s ago"}},
+	"a handover": {func(_ *testing.T, h *hospital) {
+		get[*coordinationv1.Lease](h).Spec.HolderIdentity = new("")
+	}, false, []string{"has just stepped down"}},
 	"a right lost": {func(_ *testing.T, h *hospital) { h.denied["patch deployments"] = true }, true, []string{"may not patch deployments.apps", "brings the roles back"}},
 	"no registration": {func(_ *testing.T, h *hospital) {
 		lose[*admissionregistrationv1.ValidatingWebhookConfiguration](h)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // watches reports whether KICK reads the policies of a namespace. It reads its own namespace too, to mark policies there as stalled.
@@ -59,6 +60,7 @@ func (p *Patient) policies(ctx context.Context) {
 		default:
 			inForce[of.PolicyKind()]++
 			p.oversights(nameOf(of), of.State().Conditions)
+			p.clusterHold(of)
 		}
 	}
 	if len(outside) > 0 {
@@ -70,6 +72,18 @@ func (p *Patient) policies(ctx context.Context) {
 		p.found(Warning, "make a KickPolicy: kubectl kick preview -f shows what it would do", "there are none, so KICK does nothing")
 	case bad == 0 && len(inForce) > 0:
 		p.allInForce(inForce[v1alpha1.KindPolicy], inForce[v1alpha1.KindClusterPolicy])
+	}
+}
+
+// clusterHold names a cluster policy that holds all its restarts. That is no fault, but it explains why nothing restarts.
+func (p *Patient) clusterHold(of v1alpha1.Policy) {
+	parsed, _ := policy.Parse(of) // A policy with errors is reported as stalled.
+	switch freeze := parsed.Schedule.Freeze(p.Now()); {
+	case !parsed.Cluster || parsed.DryRun:
+	case parsed.Suspended:
+		p.ok("%s is suspended, so the restarts under it wait", nameOf(of))
+	case freeze != "":
+		p.ok("%s is %s", nameOf(of), freeze)
 	}
 }
 

@@ -26,7 +26,7 @@ func linksOf(in Input, explanation request.Explanation) []Link {
 		link := Link{Name: string(answer.Name), Open: answer.Block == nil}
 		if answer.Block != nil {
 			link.Reason, link.Detail, link.OpensAt = answer.Block.Reason, answer.Block.Message, answer.Block.OpensAt
-			if link.OpensAt == "" && answer.Name != gate.LinkOwner && answer.Name != gate.LinkSync && !answer.Block.RecheckAt.IsZero() {
+			if answer.Name == gate.LinkQuiet || answer.Name == gate.LinkMinInterval { // For other links, the next look promises no opening.
 				link.OpensAt = answer.Block.RecheckAt.UTC().Format(time.RFC3339)
 			}
 		} else {

@@ -41,6 +41,9 @@ func policies(r Report) string {
 	names := strings.Join(r.Policies, ", ")
 	switch r.Force {
 	case "Suspended":
+		if len(r.Policies) > 1 {
+			return names + " (a suspension holds the workload)"
+		}
 		return names + " (suspended)"
 	case "DryRun":
 		return names + " (dry run)"

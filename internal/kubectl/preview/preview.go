@@ -175,7 +175,7 @@ func (r Report) writeWorkloads(w *text.Writer) {
 			stale++
 		}
 	}
-	if stale > 0 {
+	if stale > 0 && !r.OnlyRestrains {
 		w.Line("\nWorkloads whose Pods do not provably carry the content of their sources: %d. Each would be restarted once.", stale)
 	}
 }

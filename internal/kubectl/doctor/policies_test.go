@@ -1,0 +1,35 @@
+package doctor_test
+
+import (
+	"slices"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/doctor"
+)
+
+func TestTheDoctorSaysWhatAClusterPolicyHolds(t *testing.T) {
+	for want, tc := range map[string]struct {
+		suspend   bool
+		arguments []string
+	}{
+		"is frozen until the end of 2099-01-04 (UTC)":               {},
+		"is suspended, so the restarts under it wait":               {suspend: true},
+		"has no effect: KICK is installed for some namespaces only": {arguments: []string{"--watch-namespaces=shop"}},
+	} {
+		h, freeze := healthy(t), named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
+		freeze.Spec.Suspend = tc.suspend
+		freeze.Spec.Schedule = v1alpha1.Schedule{
+			Windows: []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, From: "2020-12-20", Until: "2099-01-04", TimeZone: "UTC"}},
+		}
+		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = tc.arguments
+		h.objects = append(h.objects, freeze)
+		findings := h.patient(t).Examine(t.Context())
+		said := slices.ContainsFunc(findings, func(f doctor.Finding) bool { return f.Detail == "ClusterKickPolicy/ice "+want })
+		if !said || doctor.Sick(findings) {
+			t.Errorf("want no problem and %q, got %+v", want, findings)
+		}
+	}
+}
