@@ -51,7 +51,8 @@ func (b *bench) onePolicy(ctx context.Context) error {
 
 // costUnder reports the memory of a KICK that has just started, and the requests of its start and of a few changes.
 func (b *bench) costUnder(ctx context.Context, name, profiler string) error {
-	if _, err := b.calm(ctx, b.bed.Audit().Mark()); err != nil {
+	// A start also refreshes the sampled status of policies that have just changed. Only the second start is measured.
+	if _, err := b.afresh(ctx); err != nil {
 		return err
 	}
 	mark := b.bed.Audit().Mark()
@@ -62,6 +63,7 @@ func (b *bench) costUnder(ctx context.Context, name, profiler string) error {
 	if err != nil {
 		return err
 	}
+	fmt.Fprintf(b.out, "a start with %s: %s\n", name, start)
 	heap, err := liveHeap(ctx, profiler)
 	if err != nil {
 		return err
