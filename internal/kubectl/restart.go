@@ -174,7 +174,7 @@ func (s *session) ask(ctx context.Context, target *workload.Workload, manual *v1
 	})
 	name := shown(target.Key.Kind, target.Key.Name)
 	if apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook") {
-		return nil, fmt.Errorf("ask for a restart of %s: a webhook does not answer; `kubectl kick doctor` tells if KICK is down: %w", name, err)
+		err = fmt.Errorf("a webhook does not answer; `kubectl kick doctor` tells if KICK is down: %w", err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("ask for a restart of %s: %w", name, err)

@@ -86,9 +86,7 @@ func (s *session) status(ctx context.Context, options statusOptions, arguments [
 	if len(found) == 0 {
 		s.remark("%s", s.nothing(options, arguments))
 	}
-	if failed := hiddenFailures(list.Items, wanted); failed > 0 && len(arguments) == 0 {
-		s.remark("Failed restarts: %d; --ended shows them.", failed)
-	}
+	s.remarkOnFailures(list.Items, options, arguments)
 	if !options.watch {
 		return nil
 	}
@@ -100,13 +98,17 @@ func (s *session) status(ctx context.Context, options statusOptions, arguments [
 	})
 }
 
-func hiddenFailures(requests []v1alpha1.KickRequest, wanted func(*v1alpha1.KickRequest) bool) (failed int) {
+// remarkOnFailures counts the failed restarts that the table leaves out because they have ended.
+func (s *session) remarkOnFailures(requests []v1alpha1.KickRequest, options statusOptions, arguments []string) {
+	failed := 0
 	for i := range requests {
-		if requests[i].Status.Phase == v1alpha1.PhaseFailed && !wanted(&requests[i]) {
+		if requests[i].Status.Phase == v1alpha1.PhaseFailed {
 			failed++
 		}
 	}
-	return failed
+	if failed > 0 && !options.ended && len(arguments) == 0 {
+		s.remark("Failed restarts: %d; --ended shows them.", failed)
+	}
 }
 
 // showChange prints a changed request, even if it has ended. For a deleted request it prints a remark.
