@@ -166,17 +166,16 @@ func TestAFloodOfMetadataCostsAboutAReadASecond(t *testing.T) {
 }
 
 func TestConsumersAreQueuedLaterWhileManySourcesWait(t *testing.T) {
-	for backlog, want := range map[int]time.Duration{0: 0, 100: time.Second, 5000: 3 * time.Second} {
-		synctest.Test(t, func(t *testing.T) {
-			s := newShop(t, 0, "web")
-			sources, workloads, began := queueOf(s, s.Changes), queueOf(s, s.Restarts), time.Now()
-			for i := range backlog {
-				sources.Add(secretKey(strconv.Itoa(i)))
-			}
-			s.must(s.observe(db))
-			if workloads.Get(); time.Since(began) != want {
-				t.Errorf("behind %d sources the consumer is queued after %s, want %s", backlog, time.Since(began), want)
-			}
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newShop(t, 0, "web")
+		s.clock.SetTime(shopOpens.Add(time.Second)) // The Secret is a second old.
+		sources, workloads, began := queueOf(s, s.Changes), queueOf(s, s.Restarts), time.Now()
+		for i := range 10 {
+			sources.Add(secretKey(strconv.Itoa(i)))
+		}
+		s.must(s.observe(db))
+		if workloads.Get(); time.Since(began) != time.Second {
+			t.Errorf("behind ten sources the consumer is queued after %s, want 1s", time.Since(began))
+		}
+	})
 }

@@ -32,10 +32,6 @@ import (
 // fanOut is how many requests one change creates at the same time.
 const fanOut = 16
 
-// Consumers are queued later while many sources wait to be recorded. Their rollouts would slow down the API server, and with it the
-// last restarts of a burst (docs/performance.md). The longest delay fits into the default quiet period.
-const delayPerSource, longestDelay = 10 * time.Millisecond, 3 * time.Second
-
 // Config is what the controller works with.
 type Config struct {
 	Scopes   *facts.Scopes
@@ -197,7 +193,7 @@ func (c *Controller) read(
 func (c *Controller) deliver(
 	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, record *observation.Record, consumers []facts.Consumer,
 ) error {
-	errs, delay := make([]error, len(consumers)), min(time.Duration(c.Backlog())*delayPerSource, longestDelay)
+	errs, delay := make([]error, len(consumers)), burstDelay(c.Backlog(), c.Now().Sub(record.ChangedAt))
 	defer c.Restarts.Wake(c.Restarts.ReserveForDegraded(consumers)...)
 	workqueue.ParallelizeUntil(ctx, min(fanOut, c.Workers), len(consumers), func(i int) {
 		target := consumers[i].Workload
