@@ -2,12 +2,19 @@ package changes
 
 import "time"
 
-// longestDelay counts from the change, and is shorter than the default quiet period.
-const delayPerSource, longestDelay = 100 * time.Millisecond, 3 * time.Second
+const (
+	// burstBacklog is how many waiting sources make a burst. A few wait on any day, since every restart queues its sources.
+	burstBacklog = 10
+	// burstPause counts from the change, and is shorter than the default quiet period.
+	burstPause = 3 * time.Second
+)
 
-// burstDelay is how much later the consumers of a change are queued while other sources wait to be recorded. Their rollouts would
-// slow down the API server, and with it the last restarts of a burst (docs/performance.md). At a start every source waits, so the
-// age of the change limits the delay too.
+// burstDelay is how much later the consumers of a change are queued while many sources wait to be recorded. Their rollouts would
+// slow down the API server, and with it the last restarts of a burst (docs/performance.md). At a start every source waits, but
+// changes from an outage are too old to be delayed.
 func burstDelay(backlog int, age time.Duration) time.Duration {
-	return max(0, min(time.Duration(backlog)*delayPerSource, longestDelay-max(age, 0)))
+	if backlog < burstBacklog {
+		return 0
+	}
+	return min(max(burstPause-age, 0), burstPause)
 }

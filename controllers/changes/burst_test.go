@@ -11,7 +11,7 @@ func TestOnlyRecentChangesWaitForABurst(t *testing.T) {
 		age, want time.Duration
 	}{
 		"a single change":          {0, 0, 0},
-		"a few more sources":       {5, 0, 500 * time.Millisecond},
+		"a few more sources":       {5, 0, 0},
 		"a burst":                  {500, time.Second, 2 * time.Second},
 		"a change from an outage":  {10000, time.Minute, 0},
 		"a clock that jumped back": {500, -time.Hour, 3 * time.Second},
