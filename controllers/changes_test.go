@@ -174,8 +174,8 @@ func TestConsumersAreQueuedLaterWhileManySourcesWait(t *testing.T) {
 			sources.Add(secretKey(strconv.Itoa(i)))
 		}
 		s.must(s.observe(db))
-		if workloads.Get(); time.Since(began) != 2*time.Second {
-			t.Errorf("behind ten sources the consumer is queued after %s, want 2s", time.Since(began))
+		if workloads.Get(); time.Since(began) != 3*time.Second {
+			t.Errorf("behind ten sources the consumer is queued after %s, want 3s", time.Since(began))
 		}
 	})
 }

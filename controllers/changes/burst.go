@@ -6,7 +6,7 @@ const (
 	// burstBacklog is how many waiting sources make a burst. A few wait on any day, since every restart queues its sources.
 	burstBacklog = 10
 	// burstPause counts from the change, and is shorter than the default quiet period.
-	burstPause = 3 * time.Second
+	burstPause = 4 * time.Second
 )
 
 // burstDelay is how much later the consumers of a change are queued while many sources wait to be recorded. Their rollouts would
