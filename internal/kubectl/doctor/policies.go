@@ -79,10 +79,10 @@ func (p *Patient) policies(ctx context.Context) {
 func (p *Patient) clusterHold(of v1alpha1.Policy) {
 	parsed, _ := policy.Parse(of) // A policy with errors is reported as stalled.
 	switch freeze := parsed.Schedule.Freeze(p.Now()); {
-	case !parsed.Cluster || parsed.DryRun:
+	case !parsed.Cluster:
 	case parsed.Suspended:
 		p.ok("%s is suspended, so the restarts under it wait", nameOf(of))
-	case freeze != "":
+	case freeze != "" && !parsed.DryRun:
 		p.ok("%s is %s", nameOf(of), freeze)
 	}
 }

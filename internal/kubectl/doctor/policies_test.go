@@ -20,7 +20,7 @@ func TestTheDoctorSaysWhatAClusterPolicyHolds(t *testing.T) {
 		"has no effect: KICK is installed for some namespaces only": {arguments: []string{"--watch-namespaces=shop"}},
 	} {
 		h, freeze := healthy(t), named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
-		freeze.Spec.Suspend = tc.suspend
+		freeze.Spec.Suspend, freeze.Spec.DryRun = tc.suspend, tc.suspend // A suspension holds even in a dry run.
 		freeze.Spec.Schedule = v1alpha1.Schedule{
 			Windows: []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, From: "2020-12-20", Until: "2099-01-04", TimeZone: "UTC"}},
 		}
