@@ -50,7 +50,7 @@ var _ = Describe("KICK without the kinds of a GitOps tool", func() {
 		rolledOut(ctx, s.web)
 		policyStalls(ctx, namespace, true)
 		rewrite(ctx, db, "2")
-		rewrite(ctx, s.source, "2")
+		s.outdate(ctx)
 		reached(ctx, v1alpha1.PhaseSucceeded, ungated)
 		waits(ctx, s.web, forOwner, v1alpha1.ReasonProviderUnavailable)
 

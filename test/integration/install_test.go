@@ -97,25 +97,21 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		home, namespace := newNamespace(ctx), newNamespace(ctx)
 		install(ctx, home, chart, "")
 		source := secret(namespace, "db", "1")
-		create(ctx, source)
 		var workloads []client.Object
 		for i := range 20 {
 			workloads = append(workloads, deployment(namespace, fmt.Sprintf("web-%d", i), envFromSecret("db")))
 		}
-		create(ctx, workloads...)
-		rolledOut(ctx, workloads...)
-		policy := everything(namespace)
-		policy.Spec.Schedule = closedNow()
-		create(ctx, policy)
+		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule = closedNow() }, source, workloads...)
 		rewrite(ctx, source, "2")
 		reached(ctx, v1alpha1.PhaseWaitingForGate, workloads...)
 
 		uninstall(ctx, home)
-		left := kubectl(ctx, "get", "all,validatingwebhookconfigurations,clusterroles,clusterrolebindings,roles,rolebindings,serviceaccounts,"+
-			"poddisruptionbudgets,issuers.cert-manager.io,certificates.cert-manager.io",
-			"--all-namespaces", "--selector", "app.kubernetes.io/instance="+release, "--output", "name")
-		Expect(strings.Fields(left)).To(BeEmpty())
-		refresh(ctx, policy)
+		Eventually(func() string { // Pods and ReplicaSets go a moment after the processes.
+			return kubectl(ctx, "get", "all,validatingwebhookconfigurations,mutatingwebhookconfigurations,clusterroles,clusterrolebindings,"+
+				"roles,rolebindings,serviceaccounts,poddisruptionbudgets,issuers.cert-manager.io,certificates.cert-manager.io",
+				"--all-namespaces", "--selector", "app.kubernetes.io/instance="+release, "--output", "name")
+		}).WithContext(ctx).Should(BeEmpty())
+		refresh(ctx, everything(namespace))
 		expectNoFinalizers(ctx)
 
 		kubectl(ctx, "rollout", "restart", "deployment/web-0", "--namespace", namespace)
