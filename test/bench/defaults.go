@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
 // stagger is the time between single changes whose quiet periods overlap. It does not divide the default quiet period, so one
@@ -52,13 +50,9 @@ func (b *bench) defaults(ctx context.Context) error {
 func (b *bench) useDefaults(ctx context.Context) error {
 	namespaces := b.shape.namespaces()
 	err := parallel(ctx, len(namespaces), func(i int) error {
-		return b.patch(ctx, policy(namespaces[i]), `{"spec":{"restart":null,"schedule":null}}`)
+		return b.patch(ctx, policy(namespaces[i]), `{"spec":{"restart":null}}`)
 	})
 	if err != nil {
-		return err
-	}
-	// The idle phase leaves requests that wait for the schedule.
-	if err := b.settled(ctx, b.everyWorkload(), v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired); err != nil {
 		return err
 	}
 	if err := b.install(ctx); err != nil {

@@ -67,9 +67,9 @@ func (b *bench) run(ctx context.Context) error {
 	return nil
 }
 
-// settled waits until each workload's request has reached one of the phases.
-func (b *bench) settled(ctx context.Context, keys []client.ObjectKey, phases ...v1alpha1.Phase) error {
+// settled waits until each workload's request has reached the phase.
+func (b *bench) settled(ctx context.Context, keys []client.ObjectKey, phase v1alpha1.Phase) error {
 	return poll(ctx, 20*time.Millisecond, fmt.Sprintf("%d requests to be settled", len(keys)), func() (bool, error) {
-		return b.sight.in(keys, phases...) == len(keys), nil
+		return b.sight.in(keys, phase) == len(keys), nil
 	})
 }

@@ -127,16 +127,14 @@ func (s *sight) rolledOut(keys []client.ObjectKey) int {
 	return n
 }
 
-// in counts the workloads whose request is in one of the phases.
-func (s *sight) in(keys []client.ObjectKey, phases ...v1alpha1.Phase) int {
+// in counts the workloads whose request is in the phase.
+func (s *sight) in(keys []client.ObjectKey, phase v1alpha1.Phase) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := 0
 	for _, key := range keys {
-		for _, phase := range phases {
-			if s.phases[key] == phase {
-				n++
-			}
+		if s.phases[key] == phase {
+			n++
 		}
 	}
 	return n

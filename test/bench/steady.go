@@ -157,7 +157,10 @@ func (b *bench) idle(ctx context.Context) error {
 	b.report.add(name, "requests except watches and the lease", float64(traffic.Total()), "").atMost(0)
 	b.report.add(name, "CPU", 100*(after.CPU-before.CPU).Seconds()/b.options.idle.Seconds(), "% of a core").atMost(0.5)
 	b.report.add(name, "RSS", mebibytes(after.RSS), "MiB")
-	return b.reportUsage(name)
+	if err := b.reportUsage(name); err != nil {
+		return err
+	}
+	return b.openSchedules(ctx, keys)
 }
 
 // closeSchedules makes the workloads' policies forbid restarts for months.
@@ -165,4 +168,13 @@ func (b *bench) closeSchedules(ctx context.Context, keys []client.ObjectKey) err
 	const window = `{"spec":{"schedule":{"windows":[{"kind":"Allow","cron":"0 0 1 %d *","duration":"1h"}]}}}`
 	month := time.Now().AddDate(0, 6, 0).Month()
 	return parallel(ctx, len(keys), func(i int) error { return b.patch(ctx, policy(keys[i].Namespace), window, month) })
+}
+
+// openSchedules lets the waiting workloads restart. Later phases change the same workloads, and would wait for months.
+func (b *bench) openSchedules(ctx context.Context, keys []client.ObjectKey) error {
+	err := parallel(ctx, len(keys), func(i int) error { return b.patch(ctx, policy(keys[i].Namespace), `{"spec":{"schedule":null}}`) })
+	if err != nil {
+		return err
+	}
+	return b.settled(ctx, keys, v1alpha1.PhaseSucceeded)
 }
