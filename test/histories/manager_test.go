@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -283,6 +284,11 @@ func (l *loop[K]) AddAfter(key K, d time.Duration) {
 
 func (l *loop[K]) reconcile(key K) {
 	defer l.done()
+	defer func() {
+		if cause := recover(); cause != nil { // On this goroutine a panic would end the run without its seed and story.
+			l.m.c.judge.fail("%s panics over %v: %v\n%s", l.m, key, cause, debug.Stack())
+		}
+	}()
 	result, err := l.Reconciler.Reconcile(silent, key)
 	if err != nil {
 		l.m.c.judge.tell("%s: %v", l.m, err)

@@ -34,6 +34,9 @@ func (m *machine) permission(verdict freshness.Verdict) (instead Step, granted b
 
 // claim is what the restart counts against. A canary needs its place only until its request shows that it has begun.
 func (m *machine) claim(step Step) gate.Claim {
+	if step.Status.Phase.Terminal() {
+		return gate.Claim{}
+	}
 	claim := gate.ClaimOf(m.facts.Namespace, m.facts.Scope, m.facts.Budgets.Selecting, m.overridden())
 	// An urgent restart keeps a slot free, but not through a long quiet period.
 	claim.Urgent = step.RecheckAt.Before(m.now.Add(clockGlance)) && freshness.Failing(m.brings, m.facts.Evidence.Pods)

@@ -108,3 +108,11 @@ func TestAnOverrideHoldsForAStampThatIsWrittenAgain(t *testing.T) {
 		t.Error("the restart is not said to be asked for")
 	}
 }
+
+func TestARestartByHandEndsIfItsPolicyGoesBeforeTheStampIsWritten(t *testing.T) {
+	w := overriding(t)
+	w.decide()
+	w.facts.Scope = policy.Scope{}
+	w.decide()
+	w.expect("Executing/Stamping", "NoLongerRequired/NotManaged")
+}

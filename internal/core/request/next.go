@@ -16,6 +16,7 @@ type machine struct {
 	facts    Facts
 	settings Settings
 	now      time.Time
+	// standing describes the stored status. An end may drop the restart that it speaks of.
 	standing standing
 	// found is the judgement of the Pods, if they are stale.
 	found freshness.Finding
