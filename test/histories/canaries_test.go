@@ -84,3 +84,15 @@ func TestACanaryThatHasPassedMayFailWithAnotherChange(t *testing.T) {
 	s.c.pass(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
+
+func TestTheCanariesOfTwoChangesDoNotWaitForEachOther(t *testing.T) {
+	s, small := withCanary(t)
+	s.w.respec(func(spec *workloadSpec) { spec.id.shape = 3 }) // It reads all of the Secret, and the key a of the ConfigMap.
+	s.c.pass(time.Hour)
+	s.c.write(cfg, map[string]string{"a": contentMark, "b": contentMark})
+	s.set("b")
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	if small.spec.id.stamp == "" {
+		s.Fatalf("%s\n%s is not restarted", s.j.story(), small.key)
+	}
+}

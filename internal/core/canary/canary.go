@@ -49,6 +49,8 @@ type Peer struct {
 	TriedAt time.Time
 	// Labelled is true if the workload has the label of a canary.
 	Labelled bool
+	// Follows is true if the workload waits for the canary of some change.
+	Follows bool
 	// Surges is true if old Pods keep serving until new Pods are ready.
 	Surges   bool
 	Replicas int32
@@ -88,7 +90,7 @@ func (p Peer) Why() string {
 	return "it risks the fewest Pods of the workloads that can restart"
 }
 
-// Trial is one change with all workloads that it concerns.
+// Trial is one change with all workloads that could try it.
 type Trial struct {
 	Source deps.Source
 	Peers  []Peer
@@ -113,20 +115,23 @@ type Verdict struct {
 }
 
 // Judge returns the place of a workload that is ready to restart, with n canaries for each change. All trials rank workloads in the
-// same way, so no two workloads wait for each other to begin.
+// same way, so their peers never wait for each other to begin. A workload that reads none of the changed keys is no peer, and may be
+// the very canary that those of the trial follow. The change cannot harm it, so it does not wait for them.
 func Judge(self ID, trials []Trial, n int) Verdict {
 	var verdict Verdict
+	isSelf := func(p Peer) bool { return p.ID == self }
 	for _, trial := range trials {
 		canaries := Choose(trial.Peers, n)
 		failed := slices.ContainsFunc(canaries, func(p Peer) bool { return p.State == Failed })
-		if i := slices.IndexFunc(canaries, func(p Peer) bool { return p.ID == self }); i >= 0 && (!failed || canaries[i].tried()) {
+		if i := slices.IndexFunc(canaries, isSelf); i >= 0 && (!failed || canaries[i].tried()) {
 			lead := Lead{Source: trial.Source, Why: canaries[i].Why(), Places: max(1, untried(canaries))}
 			lead.Followers = untried(trial.Peers) - untried(canaries)
 			verdict.Leads = append(verdict.Leads, lead)
 			continue
 		}
+		unharmed := !slices.ContainsFunc(trial.Peers, isSelf)
 		for _, canary := range canaries {
-			if canary.ID != self {
+			if passes := unharmed && canary.Follows && !canary.tried(); !passes && !isSelf(canary) {
 				verdict.await(canary, trial.Source)
 			}
 		}

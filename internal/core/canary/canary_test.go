@@ -63,3 +63,22 @@ func TestTheCanaryOfOneChangeWaitsForTheCanaryOfAnother(t *testing.T) {
 		t.Errorf("the verdict is %+v", verdict)
 	}
 }
+
+func TestAWorkloadThatReadsNoChangedKeyWaitsOnlyForACanaryThatCanGoOn(t *testing.T) {
+	following := func(p Peer) Peer { p.Follows = true; return p }
+	for name, tc := range map[string]struct {
+		canary Peer
+		waits  bool
+	}{
+		"it is due":          {peer("a", Due, 1), true},
+		"it follows another": {following(peer("a", Due, 1)), false},
+		"it has failed":      {following(peer("a", Failed, 1)), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			verdict := Judge(peer("self", Due, 3).ID, []Trial{{Peers: []Peer{tc.canary}}}, 1)
+			if waits := len(verdict.Awaited) > 0; waits != tc.waits {
+				t.Errorf("waits: %v, want %v", waits, tc.waits)
+			}
+		})
+	}
+}

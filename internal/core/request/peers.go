@@ -67,6 +67,7 @@ func (m *machine) canaries() canary.Verdict {
 
 func (m *machine) judgePeer(peer *Peer, change freshness.Changes) canary.Peer {
 	judged := canary.Peer{ID: peer.ID, Labelled: peer.Labelled, Surges: peer.Rollout.Surges, Replicas: peer.Rollout.Replicas}
+	judged.Follows = peer.Request != nil && peer.Request.Status.Ready().Reason == v1alpha1.ReasonAwaitingCanary
 	switch try := peer.tryOf(change); {
 	case try != nil:
 		judged.State, judged.TriedAt = m.outcomeOf(peer, try), try.at
