@@ -28,7 +28,8 @@ func (j *judge) explained(d *decision) {
 			return
 		}
 		concluded := !evidence.PodsRead && (!evidence.RunsSince.IsZero() || len(evidence.Earlier.Lacked) > 0)
-		if concluded && (!explanation.Stale || fulfilled(explanation)) {
+		passesCanary := reasonOf(&decided.Status) == v1alpha1.ReasonAwaitingCanary && shown.Need != request.NeedNothing
+		if concluded && (!explanation.Stale || fulfilled(explanation) || passesCanary) {
 			j.counts[quietCrash]++ // The decision relied on Pods that have just died.
 			return
 		}

@@ -29,10 +29,12 @@ type judge struct {
 	// doubts holds the known limit for each date on record that is too early. unseen holds the content that a manager has missed.
 	doubts map[dating]string
 	unseen map[version]bool
+	// numbers holds the first change behind each date on record. A lost ledger gives a change a second date.
+	numbers map[dating]int
 	// onRecord holds every stamp that a request has stored.
 	onRecord map[string]bool
 	// canaries holds the first workload to be stamped with each change. It is nil in histories that do not check canaries.
-	canaries map[int64]*workload
+	canaries map[int]*workload
 	// tale is what has happened, and failure the first broken promise.
 	tale    []func() string
 	failure string
@@ -41,6 +43,7 @@ type judge struct {
 func newJudge(t reporter, c *cluster) *judge {
 	return &judge{
 		t: t, c: c, counts: map[string]int{}, doubts: map[dating]string{}, unseen: map[version]bool{}, onRecord: map[string]bool{},
+		numbers: map[dating]int{},
 	}
 }
 

@@ -132,18 +132,19 @@ func holdsSlot(s *v1alpha1.KickRequestStatus) bool {
 func (j *judge) undisturbed(d *decision) {
 	w, revision, known := d.w, d.w.revisionOf(d.w.spec.id), d.Request.Status.Progress
 	shrinks := w.status.updated == w.status.replicas && w.status.replicas > w.spec.replicas // Only surplus Pods are left.
-	// Progress shows only when the workload controller writes the status.
-	recent := j.c.now.Add(tolerance + w.pace.controller - d.rules.deadline())
+	// Progress shows only when the workload controller writes the status. A clock may be late then, and ahead now.
+	recent := j.c.now.Add(2*tolerance + w.pace.controller - d.rules.deadline())
 	rollback := revision != nil && !revision.createdAt.After(w.changedAt)
 	// KICK counts old Pods while a request is open, and for its own restart only after half a minute.
 	watched := d.Request.Status.OpenSince().Add(tolerance).Before(w.shrunkAt) && w.shrunkAt.Sub(w.kicks.at) > 30*time.Second+tolerance
+	regrown := w.progress().Remaining > w.steps.Remaining // A StatefulSet replaces a lost Pod by one of the old template.
 	switch {
 	case w.completed || shrinks || w.gaveUp():
 	case w.leavesAfter(recent):
 		d.object("%s is stamped while an old Pod shuts down", w.key)
 	case w.steppedAt.After(recent) && rollback && (w.steppedAt.Equal(w.changedAt) || known != nil && known.MadeAt.Time.Before(w.changedAt)):
 		d.limit = intoRollback
-	case w.steppedAt.After(recent), w.shrunkAt.After(recent) && watched:
+	case w.steppedAt.After(recent), w.shrunkAt.After(recent) && watched && !regrown:
 		d.object("%s is stamped %s after the last new Pod and %s after the last old Pod",
 			w.key, j.c.now.Sub(w.steppedAt), j.c.now.Sub(w.shrunkAt))
 	case w.leftAt.After(recent):
@@ -270,7 +271,8 @@ func (j *judge) needed(d *decision) {
 	if cause == "" && d.Facts.Evidence.PodsLate && j.c.now.Sub(d.w.lostAt) <= lateBy {
 		cause = lateList
 	}
-	if cause == "" && !d.Facts.Evidence.PodsRead && countReady(d.w.live()) < int(d.w.spec.replicas) {
+	lostUnseen := !d.Facts.Evidence.RunsSince.IsZero() && d.w.lostAt.After(d.Facts.Evidence.RunsSince)
+	if cause == "" && !d.Facts.Evidence.PodsRead && (lostUnseen || countReady(d.w.live()) < int(d.w.spec.replicas)) {
 		cause = quietCrash
 	}
 	if cause == "" {

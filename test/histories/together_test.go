@@ -44,6 +44,7 @@ func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
 func newNeighbours(t *rapid.T) *machine {
 	c := newCluster(t, rapid.Uint64().Draw(t, "order of work"))
 	m := &machine{judge: c.judge, c: c}
+	c.pass(500 * time.Microsecond) // No date could order a start and a change that both fall on a full second.
 	for _, name := range allSources {
 		c.write(name, m.fresh("a", "b"))
 	}
@@ -56,7 +57,7 @@ func newNeighbours(t *rapid.T) *machine {
 	rules := oneOf(t, "rules", "canary", "budget", "both")
 	c.editPolicy("all", func(p *v1alpha1.KickPolicySpec) {
 		if c.budgeted = rules != "canary"; rules != "budget" {
-			p.Restart.Canary, c.judge.canaries = 1, map[int64]*workload{}
+			p.Restart.Canary, c.judge.canaries = 1, map[int]*workload{}
 		}
 	})
 	c.startManager(drawLatency(t), 0)
@@ -120,13 +121,20 @@ func (j *judge) withinBudget(w *workload) {
 	}
 }
 
-// behindCanary checks that the first workload to be stamped with a change of db has ended well before any other is stamped with it.
+// behindCanary checks that the first workload to be restarted with a change of db has ended well before any other is stamped with it.
 func (j *judge) behindCanary(w *workload) {
-	if j.canaries == nil {
+	if j.canaries == nil || len(j.c.sources[db].data) == 0 { // After a lost ledger, an emptied Secret has the date of its former content.
 		return
 	}
-	changeOf := func(r *v1alpha1.KickRequest) int64 { return r.Status.CurrentRollout.Covers[0].ChangedAt.UnixMicro() }
+	changeAt := func(date time.Time) int { return j.numbers[dating{db, date.UTC()}] }
+	changeOf := func(r *v1alpha1.KickRequest) int { return changeAt(r.Status.CurrentRollout.Covers[0].ChangedAt.Time) }
 	change := changeOf(j.c.objects.request(w.key))
+	for key, other := range j.c.workloads { // The Pods of a restart for an earlier change may have started with this one.
+		r := j.c.objects.request(key)
+		if r != nil && r.Status.Phase == v1alpha1.PhaseSucceeded && changeOf(r) == change && changeAt(other.kicks.dates[db]) < change {
+			j.canaries[change] = other
+		}
+	}
 	first := j.canaries[change]
 	if first == nil || first == w {
 		j.canaries[change] = w
