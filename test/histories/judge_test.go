@@ -29,12 +29,10 @@ type judge struct {
 	// doubts holds the known limit for each date on record that is too early. unseen holds the content that a manager has missed.
 	doubts map[dating]string
 	unseen map[version]bool
-	// numbers holds the first change behind each date on record. A lost ledger gives a change a second date.
-	numbers map[dating]int
 	// onRecord holds every stamp that a request has stored.
 	onRecord map[string]bool
 	// canaries holds the first workload to be stamped with each change. It is nil in histories that do not check canaries.
-	canaries map[int]*workload
+	canaries map[int64]*workload
 	// tale is what has happened, and failure the first broken promise.
 	tale    []func() string
 	failure string
@@ -43,7 +41,6 @@ type judge struct {
 func newJudge(t reporter, c *cluster) *judge {
 	return &judge{
 		t: t, c: c, counts: map[string]int{}, doubts: map[dating]string{}, unseen: map[version]bool{}, onRecord: map[string]bool{},
-		numbers: map[dating]int{},
 	}
 }
 
@@ -93,6 +90,7 @@ const (
 	emptiedUnseen = "loss: a container started before KICK saw that the Secret was emptied"
 	cameBack      = "loss: an optional source was missing and came back as it was"
 	filesKept     = "loss: a container restarted on files of a source that was deleted and came back as it was"
+	recreated     = "loss: a source was recreated before its first sight, while a Pod pulled its image"
 	keyMissing    = "loss: the kubelet cannot refresh a volume that lacks a required key"
 	redeployed    = "loss: a rollback to a revision from the second of the change"
 	stampAhead    = "loss: the stamp is dated ahead of its revision"

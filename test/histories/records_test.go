@@ -1,7 +1,6 @@
 package histories
 
 import (
-	"cmp"
 	"maps"
 	"time"
 
@@ -61,10 +60,8 @@ func (j *judge) recorded(m *manager, records facts.Records) {
 		s, read := m.sightings[name]
 		if record := records.Get(sourceKey(name)); read && record != nil && record.ResourceVersion == s.resourceVersion {
 			j.tell("%s: change %d of %s is dated %s", m, j.c.contentAt[s.resourceVersion], name, record.ChangedAt.UTC().Format(clockFormat))
-			date := dating{name, record.ChangedAt.UTC()}
-			j.numbers[date] = cmp.Or(j.numbers[date], j.c.contentAt[s.resourceVersion])
 			if doubt := j.dated(s, record.ChangedAt); doubt != "" {
-				j.doubts[date] = doubt
+				j.doubts[dating{name, record.ChangedAt.UTC()}] = doubt
 				j.counts[doubt+" (dates)"]++
 			}
 		}

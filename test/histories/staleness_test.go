@@ -150,6 +150,8 @@ func (c *cluster) excuse(o comparison, partition int32) string {
 		return cameBack // as it was on record, which knows nothing of what was there in between
 	case o.r.use.files() && o.k.restarts > 0 && !c.removedAt[o.r.use.source].Before(change.at):
 		return filesKept
+	case o.r.use.files() && o.k.restarts == 0 && c.removedAt[name].After(o.r.at) && date.Nanosecond() == 0 && !date.After(o.k.started):
+		return recreated
 	case o.r.use.files() && o.r.use.requiredKey() != "" && change.data[o.r.use.key] == "":
 		return keyMissing
 	case len(o.gaps) > 0 && c.judge.unseen[version{name, o.r.version}]:

@@ -57,7 +57,7 @@ func newNeighbours(t *rapid.T) *machine {
 	rules := oneOf(t, "rules", "canary", "budget", "both")
 	c.editPolicy("all", func(p *v1alpha1.KickPolicySpec) {
 		if c.budgeted = rules != "canary"; rules != "budget" {
-			p.Restart.Canary, c.judge.canaries = 1, map[int]*workload{}
+			p.Restart.Canary, c.judge.canaries = 1, map[int64]*workload{}
 		}
 	})
 	c.startManager(drawLatency(t), 0)
@@ -126,13 +126,12 @@ func (j *judge) behindCanary(w *workload) {
 	if j.canaries == nil || len(j.c.sources[db].data) == 0 { // After a lost ledger, an emptied Secret has the date of its former content.
 		return
 	}
-	changeAt := func(date time.Time) int { return j.numbers[dating{db, date.UTC()}] }
-	changeOf := func(r *v1alpha1.KickRequest) int { return changeAt(r.Status.CurrentRollout.Covers[0].ChangedAt.Time) }
+	changeOf := func(r *v1alpha1.KickRequest) int64 { return r.Status.CurrentRollout.Covers[0].ChangedAt.UnixMicro() }
 	change := changeOf(j.c.objects.request(w.key))
-	for key, other := range j.c.workloads { // The Pods of a restart for an earlier change may have started with this one.
-		r := j.c.objects.request(key)
-		if r != nil && r.Status.Phase == v1alpha1.PhaseSucceeded && changeOf(r) == change && changeAt(other.kicks.dates[db]) < change {
-			j.canaries[change] = other
+	for key := range j.c.workloads {
+		// The Pods of an earlier restart may have started with this change, and a lost ledger dates a change earlier.
+		if r := j.c.objects.request(key); r != nil && r.Status.Phase == v1alpha1.PhaseSucceeded && changeOf(r) >= change {
+			return
 		}
 	}
 	first := j.canaries[change]
