@@ -40,8 +40,9 @@ func (m *machine) retainFailure(end time.Time) Step {
 // recover ends a failure well: the restart completed after all, or another rollout brought the change.
 func (m *machine) recover() Step {
 	m.status.CompletedAt = nil
+	changes := m.facts.Changes
 	if m.standing != onTemplate {
-		return m.finish(v1alpha1.PhaseNoLongerRequired, m.facts.Changes, "every running Pod"+m.which()+" carries the latest change")
+		return m.finish(v1alpha1.PhaseNoLongerRequired, changes, "every running Pod"+m.which()+" carries the latest change")
 	}
-	return m.finish(v1alpha1.PhaseSucceeded, m.facts.Changes, "the restart is complete after all, and every Pod"+m.which()+" carries the change")
+	return m.finish(v1alpha1.PhaseSucceeded, changes, "the restart is complete after all, and every Pod"+m.which()+" carries the change")
 }
