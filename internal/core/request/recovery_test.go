@@ -19,6 +19,14 @@ func failed(t *testing.T) *world {
 	return w
 }
 
+// leavingPod is a Pod from before the change that has just begun to shut down.
+func leavingPod(w *world) freshness.Pod {
+	return freshness.Pod{
+		Name: "old", StartedAt: at(1), LeavesBy: w.now.Add(time.Minute), LeavesSince: w.now,
+		Containers: []freshness.Container{{Name: "app", StartedAt: at(1)}},
+	}
+}
+
 func TestAFailureEndsWellOnceEveryPodCarriesTheChange(t *testing.T) {
 	for name, tc := range map[string]struct {
 		happens func(*world)
@@ -30,11 +38,15 @@ func TestAFailureEndsWellOnceEveryPodCarriesTheChange(t *testing.T) {
 		"with a Pod that still shuts down": {
 			func(w *world) {
 				w.complete()
-				w.pods = append(w.pods, freshness.Pod{
-					Name: "old", StartedAt: at(1), LeavesBy: w.now.Add(time.Minute), LeavesSince: w.now,
-					Containers: []freshness.Container{{Name: "app", StartedAt: at(1)}},
-				})
+				w.pods = append(w.pods, leavingPod(w))
 			}, []string{"Executing/RollingOut", "Succeeded/Succeeded"},
+		},
+		"without a wait for a Pod that lacks only a source which is gone": {
+			func(w *world) {
+				w.complete()
+				w.facts.Changes = freshness.Changes{}
+				w.pods = append(w.pods, leavingPod(w))
+			}, []string{"Succeeded/Succeeded", "Succeeded/Succeeded"},
 		},
 		"by another deploy": {
 			func(w *world) {
