@@ -69,7 +69,7 @@ func (m *machine) gateInput() gate.Input {
 	return gate.Input{
 		Scope:    m.facts.Scope,
 		Now:      m.now,
-		Latest:   open.Latest(),
+		Latest:   m.collecting(open).Latest(),
 		Since:    m.since(),
 		Manual:   m.asked(),
 		Override: m.overridden(),
@@ -85,6 +85,15 @@ func (m *machine) gateInput() gate.Input {
 		Namespace:         m.facts.Namespace,
 		CertificateEndsAt: m.certificateEnd(),
 	}
+}
+
+// collecting returns the changes that the quiet period counts from. A request that ended without a restart has not waited for the
+// changes that it covers.
+func (m *machine) collecting(open freshness.Changes) freshness.Changes {
+	if m.standing == undecided {
+		return open.And(m.brings)
+	}
+	return open
 }
 
 // clockDifference is by how much the clock that stamped a restart may be ahead of this one.

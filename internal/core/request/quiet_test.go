@@ -62,3 +62,24 @@ func TestANativeRolloutDuringTheQuietPeriodIsEnough(t *testing.T) {
 	w.decide()
 	w.expect("WaitingForGate/QuietPeriod", "NoLongerRequired/AlreadyFresh")
 }
+
+func TestAChangeThatNeededNoRestartAtFirstStillHasItsQuietPeriod(t *testing.T) {
+	w := newWorld(t)
+	w.manage(false, quietly())
+	w.pods = nil
+	w.decide()
+
+	// The workload gets Pods and one more source, and the Pods start too early to prove anything.
+	cfg := deps.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
+	w.references = append(w.references, deps.Reference{Source: cfg, Readers: []deps.Reader{{Container: "app"}}})
+	w.facts.Changes[cfg] = at(10)
+	w.facts.Evidence.Rollout = rollout.State{Message: "rolling"}
+	w.decide()
+	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.startPods(59)
+	w.pass(1)
+	w.decide()
+	w.now = at(65)
+	w.kick()
+	w.expect("NoLongerRequired/AlreadyFresh", "WaitingForRollout/RolloutInProgress", "WaitingForGate/QuietPeriod", "Executing/Stamping")
+}
