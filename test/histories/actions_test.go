@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/request"
 )
 
 // action draws an event. The event runs at once or between two writes of a manager.
@@ -20,6 +21,7 @@ func (m *machine) actions() []action {
 	return slices.Concat(m.events(), []action{
 		m.wait, m.wait, m.wait, m.kill, m.interpose, m.lateWrite, m.secondLeader, m.clock, m.policy, m.policy, m.removePolicy, m.deny,
 		m.forgetRequest, m.ask, m.ask, m.replaceWorkload, m.relabelWorkload, m.strategy, m.pace, m.owner, m.orphan, repair,
+		m.withdraw,
 	})
 }
 
@@ -277,6 +279,21 @@ func (m *machine) ask(t *rapid.T) func() {
 		wish.Spec.Manual = &v1alpha1.ManualRestart{RequestedAt: at, RequestedBy: by, Override: override}
 		w.bornFresh = false
 		m.c.put(wish)
+	}
+}
+
+// withdraw takes back every restart by hand that has not begun.
+func (m *machine) withdraw(*rapid.T) func() {
+	return func() {
+		for _, w := range m.c.sortedWorkloads() {
+			if r := m.c.objects.request(w.key).DeepCopy(); r != nil && request.ManualWaits(r) {
+				m.judge.tell("the restart of %s is withdrawn", w.key)
+				r.Generation++
+				r.Spec.Manual = nil
+				m.c.touchedAt = m.c.now
+				m.c.put(r)
+			}
+		}
 	}
 }
 

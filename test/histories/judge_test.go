@@ -29,6 +29,8 @@ type judge struct {
 	// doubts holds the known limit for each date on record that is too early. unseen holds the content that a manager has missed.
 	doubts map[dating]string
 	unseen map[version]bool
+	// firstSeen holds the version of each source at its latest first sight.
+	firstSeen map[deps.Source]int
 	// onRecord holds every stamp that a request has stored.
 	onRecord map[string]bool
 	// canaries holds the first workload to be stamped with each change. It is nil in histories that do not check canaries.
@@ -41,6 +43,7 @@ type judge struct {
 func newJudge(t reporter, c *cluster) *judge {
 	return &judge{
 		t: t, c: c, counts: map[string]int{}, doubts: map[dating]string{}, unseen: map[version]bool{}, onRecord: map[string]bool{},
+		firstSeen: map[deps.Source]int{},
 	}
 }
 

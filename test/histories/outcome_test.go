@@ -133,6 +133,10 @@ func (j *judge) ended(d *decision) {
 		if d.spec.id.stamp == d.w.kicks.value {
 			j.fail("%s carries its stamp and ends in %s", d.w.key, reason)
 		}
+	case phase == v1alpha1.PhaseFailed && reason == v1alpha1.ReasonWithdrawn:
+		if history := d.Step.Status.History; len(history) == 0 || history[0].Result == v1alpha1.ReasonSucceeded {
+			j.fail("%s returns to a failure that it never had", d.w.key)
+		}
 	case phase == v1alpha1.PhaseFailed:
 		if d.Workload.Rollout().Complete {
 			j.fail("the rollout of %s is complete and ends in %s", d.w.key, reason)

@@ -280,7 +280,7 @@ func (m *machine) idle(leader *manager) {
 		}
 		m.c.pass(then)
 	}
-	reconcileAll(6 * time.Hour)
+	reconcileAll(9 * time.Hour) // Every request that expires is gone by then.
 	before := m.judge.writes
 	for range 5 {
 		reconcileAll(time.Minute)

@@ -73,6 +73,7 @@ func (j *judge) recorded(m *manager, records facts.Records) {
 func (j *judge) dated(s sighting, date time.Time) string {
 	history, seen := j.c.history[s.name], j.c.contentAt[s.resourceVersion]
 	if s.old == nil {
+		j.firstSeen[s.name] = seen
 		return j.datedFirst(s, history[seen], date)
 	}
 	before := j.c.contentAt[s.old.ResourceVersion]

@@ -51,7 +51,7 @@ type cluster struct {
 	specAt    map[string]workloadSpec
 	// removedAt is when each source was last deleted.
 	removedAt map[deps.Source]time.Time
-	// ruledAt is when a policy was last written, and touchedAt when a policy or a source was.
+	// ruledAt is when a policy was last written, and touchedAt when a policy or a source was, or a restart was withdrawn.
 	ruledAt, touchedAt time.Time
 
 	// denies makes the API server refuse stamps.

@@ -158,6 +158,8 @@ func (c *cluster) excuse(o comparison, partition int32) string {
 		return changedBack
 	case len(o.gaps) > 0 && len(o.r.data) == 0 && !(&observation.Return{Gaps: o.gaps}).Missed(o.bound(), o.k.started):
 		return emptiedUnseen
+	case date.IsZero() && o.change <= c.judge.firstSeen[name]:
+		return removedUnseen
 	case early && doubt != "":
 		return doubt
 	case early && date.Equal(change.at.Truncate(time.Second)):
