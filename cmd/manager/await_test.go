@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/pem"
@@ -36,18 +37,24 @@ func TestOnlyAnUnavailableAPIServerIsRetried(t *testing.T) {
 	says := func(code int) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) }
 	}
+	silent := func(_ http.ResponseWriter, r *http.Request) {
+		<-r.Context().Done()
+		panic(http.ErrAbortHandler) // A handler that returns sends 200, and the client may still read that.
+	}
 	type edit func(*httptest.Server, *rest.Config)
 	for name, tc := range map[string]struct {
 		answer http.HandlerFunc
 		edit   edit
 		waits  bool
+		// patience is how long the client waits, a minute by default.
+		patience time.Duration
 	}{
 		"an answer": {answer: says(http.StatusOK)},
 		"no server": {
 			answer: says(http.StatusOK), edit: func(s *httptest.Server, _ *rest.Config) { s.Close() }, waits: true,
 		},
 		"a connection that breaks off":   {answer: func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, waits: true},
-		"no answer in time":              {answer: func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, waits: true},
+		"no answer in time":              {answer: silent, waits: true, patience: time.Second},
 		"an error of the server":         {answer: says(http.StatusInternalServerError), waits: true},
 		"a balancer without a server":    {answer: says(http.StatusServiceUnavailable), waits: true},
 		"too many requests":              {answer: says(http.StatusTooManyRequests), waits: true},
@@ -80,7 +87,7 @@ func TestOnlyAnUnavailableAPIServerIsRetried(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(tc.patience, time.Minute))
 			defer cancel()
 			err = client.RESTClient().Get().AbsPath("/readyz").Do(ctx).Error()
 			if got := unanswered(err); got != tc.waits {
