@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/types"
 	policyclient "k8s.io/client-go/kubernetes/typed/policy/v1"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -21,6 +22,7 @@ import (
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/cluster/budget"
+	"github.com/kick-dev/kick/internal/cluster/departure"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/owner"
@@ -35,7 +37,7 @@ import (
 // fingerprints stay there.
 //
 // +kubebuilder:rbac:groups="",resources=secrets;configmaps,verbs=get;list;watch
-// +kubebuilder:rbac:groups="",resources=pods,verbs=list
+// +kubebuilder:rbac:groups="",resources=pods,verbs=list;watch
 // +kubebuilder:rbac:groups=apps,resources=deployments;statefulsets;daemonsets,verbs=get;list;watch;patch
 // +kubebuilder:rbac:groups=apps,resources=replicasets;controllerrevisions,verbs=list
 // +kubebuilder:rbac:groups=kick.dev,resources=kickpolicies,verbs=get;list;watch
@@ -87,9 +89,11 @@ type Cluster struct {
 		facts.Owners
 		policies.Tools
 	}
-	Budgets  facts.Budgets
-	Recorder events.EventRecorder
-	Registry prometheus.Registerer
+	Budgets facts.Budgets
+	// Departures wakes a workload when an old Pod is gone.
+	Departures restarts.Departures
+	Recorder   events.EventRecorder
+	Registry   prometheus.Registerer
 	// Clock is the local clock. It measures pauses and dates nothing.
 	Clock clock.Clock
 	// Decided, if set, is shown every decision about a request. The random histories judge each one.
@@ -124,8 +128,13 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		return fmt.Errorf("set up the client for PodDisruptionBudgets: %w", err)
 	}
 	budgets := budget.NewCache(policyClient, options.WatchNamespaces)
+	metadataClient, err := metadata.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return fmt.Errorf("set up the client for Pods that shut down: %w", err)
+	}
+	departures := departure.NewWatcher(metadataClient, clock.RealClock{})
 	c, err := New(Cluster{
-		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets,
+		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, Departures: departures,
 		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{},
 	}, options)
 	if err != nil {
@@ -165,11 +174,11 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 		Settings: request.Settings{
 			TTL: options.RequestTTL, HistoryTTL: options.HistoryTTL, OverrideUnchecked: options.OverrideUnchecked,
 		},
-		Events: recorder, Metrics: counters, Traces: options.Traces, Decided: cluster.Decided,
+		Events: recorder, Metrics: counters, Traces: options.Traces, Decided: cluster.Decided, Departures: cluster.Departures,
 	})
 	observer := changes.New(changes.Config{
 		Scopes: scopes, Ledger: store, Flusher: c.Flusher, Restarts: c.restarts, Metrics: counters,
-		Now: now, Local: cluster.Clock, Workers: options.Workers,
+		Now: options.Clock.AfterAnswers, Local: cluster.Clock, Workers: options.Workers,
 	})
 	c.policies = &policies.Controller{Client: cluster.Client, Scopes: scopes, Tools: cluster.Owners, Events: recorder, Now: now}
 	notifier := notifications.New(notifications.Config{

@@ -203,7 +203,7 @@ func consumerWithPod(name string) []client.Object {
 }
 
 func readerOfDB() corev1.PodSpec {
-	return corev1.PodSpec{Containers: []corev1.Container{{Name: "app", EnvFrom: []corev1.EnvFromSource{{
+	return corev1.PodSpec{NodeName: "node", Containers: []corev1.Container{{Name: "app", EnvFrom: []corev1.EnvFromSource{{
 		SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "db"}},
 	}}}}}
 }

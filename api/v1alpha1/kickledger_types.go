@@ -91,6 +91,16 @@ type SourceRecord struct {
 	// +optional
 	// +listType=atomic
 	Certificates []RecordedSpan `json:"certificates,omitempty"`
+
+	// immutable is true while the source is immutable.
+	//
+	// +optional
+	Immutable bool `json:"immutable,omitempty"`
+
+	// reborn is true once an immutable source has been replaced under its name. Kubelets may keep serving the former content.
+	//
+	// +optional
+	Reborn bool `json:"reborn,omitempty"`
 }
 
 // RecordedSpan is a span of time in the record of a source.
@@ -148,6 +158,11 @@ type KeyRecord struct {
 	//
 	// +required
 	ChangedAt metav1.MicroTime `json:"changedAt"`
+
+	// added is true while the key has its first value, and KICK has seen the source without the key.
+	//
+	// +optional
+	Added bool `json:"added,omitempty"`
 }
 
 // KickLedger holds the records of the sources of one namespace. Ledgers live in KICK's own namespace. Do not edit them. If a

@@ -28,7 +28,7 @@ type KickRequestSpec struct {
 // ManualRestart asks for a restart by hand.
 type ManualRestart struct {
 	// requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-	// that started later need no restart. Set a later time to ask again.
+	// that were created later need no restart. Set a later time to ask again.
 	//
 	// Example: 2026-08-06T08:20:00.000000Z
 	//
@@ -106,7 +106,7 @@ const (
 	PhaseWaitingForRollout Phase = "WaitingForRollout"
 	// PhaseExecuting: KICK's own restart is being stamped or is rolling out.
 	PhaseExecuting Phase = "Executing"
-	// PhaseSucceeded: the restart is complete and every Pod carries the change. Terminal.
+	// PhaseSucceeded: the restart is complete and every Pod carries the change, unless the message names an exception. Terminal.
 	PhaseSucceeded Phase = "Succeeded"
 	// PhaseNoLongerRequired: the running Pods carry the change without a restart by KICK, or the workload is no
 	// longer managed. Terminal.

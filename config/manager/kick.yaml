@@ -95,9 +95,15 @@ rules:
   - ""
   resources:
   - events
+  verbs:
+  - list
+- apiGroups:
+  - ""
+  resources:
   - pods
   verbs:
   - list
+  - watch
 - apiGroups:
   - apps
   resources:

@@ -18,7 +18,6 @@ rules:
   - ""
   resources:
   - events
-  - pods
   verbs:
   - list
 - apiGroups:
@@ -27,6 +26,13 @@ rules:
   - nodes
   verbs:
   - get
+- apiGroups:
+  - ""
+  resources:
+  - pods
+  verbs:
+  - list
+  - watch
 - apiGroups:
   - admissionregistration.k8s.io
   resourceNames:

@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/keymutex"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -29,13 +30,20 @@ import (
 // denialPause is the time between two tries of a stamp that the API server refuses.
 const denialPause = time.Minute
 
+// Departures notices the end of Pods.
+type Departures interface {
+	// Await returns at once, and calls gone when the Pod has finished or may have. The version is that of a list that showed the Pod.
+	Await(ctx context.Context, pod types.NamespacedName, version string, gone func())
+}
+
 // Config is what the controller works with.
 type Config struct {
-	Client   client.Client
-	Gatherer *facts.Gatherer
-	Ledger   *ledger.Store
-	Clock    *servertime.Clock
-	Settings request.Settings
+	Client     client.Client
+	Gatherer   *facts.Gatherer
+	Ledger     *ledger.Store
+	Clock      *servertime.Clock
+	Settings   request.Settings
+	Departures Departures
 	// MaxConcurrent is how many workloads of the cluster may restart at the same time, zero for any number.
 	MaxConcurrent int
 	Workers       int
@@ -172,6 +180,10 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 	p.slots.settle(key, step.Claim, &step.Status)
 	if len(step.Awaited) > 0 {
 		p.followers.follow(key, step.Awaited)
+	}
+	if step.Departing != "" {
+		pod := types.NamespacedName{Namespace: key.Namespace, Name: step.Departing}
+		p.Departures.Await(ctx, pod, p.gathering.PodsVersion(), func() { p.Wake(key) })
 	}
 	switch again := max(step.RecheckAt.Sub(now), time.Millisecond); {
 	case step.RecheckAt.IsZero():

@@ -11,6 +11,9 @@ func (p *pass) warn(old, stored *v1alpha1.KickRequest, step request.Step) {
 	if at := stored.Status.CertificateWarnedAt(); at != nil && !at.Equal(old.Status.CertificateWarnedAt()) {
 		p.Events.CertificateEndsFirst(target, stored)
 	}
+	if step.Caveat != "" {
+		p.Events.ImmutableRecreated(target, stored, step.Caveat)
+	}
 	if step.Stamp != "" && known.Budgets.Forbidden && known.Scope.RespectsBudgets() {
 		p.Events.BudgetsUnseen(target, stored)
 	}

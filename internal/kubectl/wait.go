@@ -62,6 +62,9 @@ func (s *session) waitFor(ctx context.Context, key workload.Key) error {
 			return gaveUp(key, last)
 		case err != nil:
 			return err
+		case seen.over && len(w.reborn) > 0:
+			s.say("%s: no Pod is older than the changes, but %s", shown(key.Kind, key.Name), request.Caveat(w.reborn))
+			return nil
 		case seen.over:
 			s.say("%s: the Pods carry every change made before %s", shown(key.Kind, key.Name), w.began.UTC().Format(time.RFC3339))
 			return nil
@@ -96,9 +99,11 @@ type waiter struct {
 	// manual is the awaited restart by hand. redirected is true while that restart is on its way to the request.
 	manual     *v1alpha1.ManualRestart
 	redirected bool
-	// changes are the awaited changes, nil until KICK has read all versions in written. appeared are those that created their source.
-	changes, appeared freshness.Changes
-	returned          map[deps.Source]*observation.Return
+	// changes are the awaited changes, nil until KICK has read all versions in written.
+	changes  freshness.Changes
+	debuts   map[deps.Source]*observation.Debut
+	reborn   []deps.Source
+	returned map[deps.Source]*observation.Return
 }
 
 // checkWatched fails if no KICK watches the namespace, because the wait would never end.
@@ -213,7 +218,8 @@ func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload) (m
 			w.written[reading.Source] = reading.Written
 		}
 	}
-	changes, appeared := freshness.Changes{}, freshness.Changes{}
+	changes := freshness.Changes{}
+	w.debuts, w.reborn = map[deps.Source]*observation.Debut{}, nil
 	for _, reading := range readings {
 		if !w.reached(reading, runs) {
 			return fmt.Sprintf("KICK has yet to read the %s %s", reading.Source.Kind, reading.Source.Name), nil
@@ -221,12 +227,12 @@ func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload) (m
 		if !reading.ChangedAt.IsZero() {
 			changes[reading.Source] = reading.ChangedAt
 		}
-		w.returned[reading.Source] = reading.Returned
-		if reading.Appeared {
-			appeared[reading.Source] = reading.ChangedAt
+		w.returned[reading.Source], w.debuts[reading.Source] = reading.Returned, reading.Debut
+		if reading.Reborn {
+			w.reborn = append(w.reborn, reading.Source)
 		}
 	}
-	w.changes, w.appeared = changes, appeared
+	w.changes = changes
 	return "", nil
 }
 
@@ -250,12 +256,12 @@ func (w *waiter) judge(look *look) (seen, error) {
 		status = look.request.Status
 	}
 	waitedFor := look.gathered
-	waitedFor.Changes, waitedFor.Appeared, waitedFor.Returned, waitedFor.Manual = w.changes, w.appeared, w.returned, w.manual
+	waitedFor.Changes, waitedFor.Debuts, waitedFor.Returned, waitedFor.Manual = w.changes, w.debuts, w.returned, w.manual
 	judged := request.Explain(status, waitedFor, w.settings(), w.now())
 	maps.DeleteFunc(judged.Open, func(open deps.Source, _ time.Time) bool { // A later manual restart may have replaced the awaited one.
 		return open.Kind == v1alpha1.Manual && look.request != nil && covered(look.request, w.manual)
 	})
-	switch replaced := look.gathered.Evidence.Rollout.Complete && !judged.Stale && len(judged.Undecided) == 0; {
+	switch replaced := look.gathered.Evidence.Rollout.Complete && !judged.Stale; {
 	case replaced && judged.Awaited:
 		return seen{line: fmt.Sprintf("old Pods that are still shutting down: %d", len(judged.Leaving))}, nil
 	case replaced:

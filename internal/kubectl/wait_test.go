@@ -111,8 +111,8 @@ func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
 	}
 	target, _ := workload.Of(&appsv1.Deployment{})
 	old := freshness.Pod{
-		Name: "web-1-a", LeavesSince: noon.Add(5 * time.Second), Containers: []freshness.Container{{Name: "app", StartedAt: noon.Add(-time.Hour)}},
-		References: []deps.Reference{{Source: db, Readers: []deps.Reader{{Container: "app"}}}},
+		Name: "web-1-a", LeavesSince: noon.Add(5 * time.Second), ArrivedAt: noon.Add(-time.Hour),
+		Fetches: []deps.Reference{{Source: db, Readers: []deps.Reader{{Container: "app"}}}},
 	}
 	for leavesBy, over := range map[time.Time]bool{noon.Add(35 * time.Second): false, noon.Add(-time.Hour): true} {
 		old.LeavesBy = leavesBy

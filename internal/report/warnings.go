@@ -11,6 +11,7 @@ import (
 const (
 	EventCertificateEndsFirst = "CertificateEndsFirst"
 	EventBudgetsUnseen        = "DisruptionBudgetsUnseen"
+	EventImmutableRecreated   = "ImmutableSourceRecreated"
 )
 
 // CertificateEndsFirst says that the certificate of the Pods ends before the schedule opens.
@@ -23,4 +24,9 @@ func (e *Events) CertificateEndsFirst(workload runtime.Object, request *v1alpha1
 func (e *Events) BudgetsUnseen(workload runtime.Object, request *v1alpha1.KickRequest) {
 	e.Recorder.Eventf(workload, request, corev1.EventTypeWarning, EventBudgetsUnseen, actionRestart,
 		"restarting without regard to PodDisruptionBudgets: KICK may not list and watch poddisruptionbudgets.policy")
+}
+
+// ImmutableRecreated says that Pods may run on a kubelet's copy of a source that no longer exists.
+func (e *Events) ImmutableRecreated(workload runtime.Object, request *v1alpha1.KickRequest, caveat string) {
+	e.Recorder.Eventf(workload, request, corev1.EventTypeWarning, EventImmutableRecreated, actionRestart, "%s", note(caveat))
 }

@@ -106,7 +106,7 @@ func (j *judge) explainedEvidence(d *decision, explanation request.Explanation) 
 		j.fail("%s is restarted, and is shown as fresh: %+v", d.w.key, explanation.Evidence)
 	}
 	for _, line := range explanation.Evidence {
-		older := slices.ContainsFunc(line.Readings, func(r freshness.Reading) bool { return !r.Carries })
+		older := slices.ContainsFunc(line.Readings, func(r freshness.Reading) bool { return r.Ground == freshness.Older })
 		if older != (line.Proof == freshness.Unproven) {
 			j.fail("%s: %s is %s, with the readings %+v", d.w.key, line.Source, line.Proof, line.Readings)
 		}

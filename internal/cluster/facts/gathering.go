@@ -72,7 +72,10 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 	}
 	created := g.Workload.Object().GetCreationTimestamp().Time
 	g.Facts.Namespace, g.Facts.Stamp = g.Workload.Key.Namespace, g.Workload.Stamp()
-	g.Facts.Peers, g.Facts.Budgets.PodsRead = nil, false
+	g.Facts.Peers, g.Facts.Budgets.PodsRead, g.Facts.ProgressedAt = nil, false, time.Time{}
+	if g.Sighting.shows(g.Workload) {
+		g.Facts.ProgressedAt = g.Now().Add(-g.Local.Since(g.Sighting.progressedAt))
+	}
 	g.Facts.Evidence = freshness.Evidence{CreatedAt: created, Rollout: g.Workload.Rollout(), Preceding: freshness.Changes{}}
 	if created.Before(g.Since) {
 		g.Facts.Evidence.NoneOlder = created
@@ -83,9 +86,6 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 	g.inspection = g.Scopes.Workloads.Inspect(g.Workload)
 	return g.observeSources(ctx)
 }
-
-// recently is how far back the status of a workload vouches that its containers kept running. Older changes need a list of Pods.
-const recently = 10 * time.Second
 
 // ForRequest is Refresh for a decision that may lead to a stamp.
 func (g *Gathering) ForRequest(ctx context.Context, present *v1alpha1.KickRequest) error {
@@ -101,7 +101,7 @@ func (g *Gathering) ForRequest(ctx context.Context, present *v1alpha1.KickReques
 		evidence.Earlier = g.Notes.finding
 	}
 	if rested := g.rested(); rested > 0 && evidence.Rollout.Complete && evidence.Rollout.Available {
-		evidence.RunsSince = g.Now().Add(-min(rested, recently))
+		evidence.RunsSince = g.Now().Add(-rested)
 	}
 	return g.AskBudgets(ctx)
 }
@@ -143,6 +143,9 @@ func (g *Gathering) Supply(ctx context.Context, need request.Need) (err error) {
 	}
 	return err
 }
+
+// PodsVersion is the version of the last list of Pods, from which a watch can go on.
+func (g *Gathering) PodsVersion() string { return g.inspection.PodsVersion() }
 
 // supplyLive reads the workload and its owner from the API server, unless the cache will do. Evidence about the cached workload
 // stays valid if the spec is the same.
@@ -187,7 +190,7 @@ func (g *Gathering) AskOwners(ctx context.Context) {
 // observeSources takes the records of the sources in the workload's scope.
 func (g *Gathering) observeSources(ctx context.Context) error {
 	g.Facts.Observed = request.Observed{
-		Changes: freshness.Changes{}, Appeared: freshness.Changes{},
+		Changes: freshness.Changes{}, Debuts: map[deps.Source]*observation.Debut{},
 		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{},
 		Returned: map[deps.Source]*observation.Return{}, Renewals: map[deps.Source][]observation.Certificate{},
 	}
@@ -235,8 +238,9 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 	if returned := returnFor(g.Facts.Scope, reference, metadata, record); returned != nil {
 		observed.Returned[name] = returned
 	}
-	if record.Appeared(changedAt) {
-		observed.Appeared[name] = changedAt
+	observed.Debuts[name] = record.Debut(changedAt)
+	if record.Reborn {
+		observed.Reborn = append(observed.Reborn, name)
 	}
 	if g.Sighting.follows(record.ResourceVersion, g.Workload) {
 		g.Facts.Evidence.Preceding[name] = changedAt

@@ -47,7 +47,7 @@ func TestOnlyAWorkloadAtRestIsJudgedFromCaches(t *testing.T) {
 	}{
 		"it has just changed":        {unchanged: restedAfter},
 		"it has rested a little":     {unchanged: restedAfter + 3*time.Second, running: 3 * time.Second},
-		"it has rested for long":     {unchanged: time.Hour, running: recently},
+		"it has rested for long":     {unchanged: time.Hour, running: time.Hour - restedAfter},
 		"a restart may be under way": {unchanged: time.Hour, phase: v1alpha1.PhaseExecuting},
 		"a GitOps tool is asked":     {unchanged: time.Hour, provider: v1alpha1.ProviderFlux},
 	} {

@@ -21,6 +21,10 @@ type Reading struct {
 	// ChangedAt is the last change that concerns the workload. Appeared is true if that change created the source.
 	ChangedAt time.Time `json:"changedAt,omitzero"`
 	Appeared  bool      `json:"appeared,omitempty"`
+	// Debut says in full what that change brought into being. Appeared stays for older plugins.
+	Debut *observation.Debut `json:"debut,omitempty"`
+	// Reborn is true if an immutable source was replaced under this name.
+	Reborn bool `json:"reborn,omitempty"`
 	// Returned is set if that change only brought back the content of an emptied Secret.
 	Returned *observation.Return `json:"returned,omitempty"`
 }
@@ -45,7 +49,8 @@ func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading,
 		if record := s.Records.Get(key); record != nil {
 			reading.ChangedAt, _ = ChangeFor(scope, reference, metadata, record)
 			reading.Returned = returnFor(scope, reference, metadata, record)
-			reading.Read, reading.Appeared = record.ResourceVersion, record.Appeared(reading.ChangedAt)
+			reading.Read, reading.Debut, reading.Reborn = record.ResourceVersion, record.Debut(reading.ChangedAt), record.Reborn
+			reading.Appeared = reading.Debut != nil && reading.Debut.Source
 		}
 		readings = append(readings, reading)
 	}

@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // restedAfter is how long a workload has to stay unchanged to be at rest. The cache of an API server lags far less.
@@ -21,6 +22,10 @@ type Sighting struct {
 	// unseenAt is the last version at which the workload's controller had not seen the template, empty if the watch showed none. All
 	// Pods of the template were created later.
 	unseenAt string
+	// furthest is how far the rollout of this generation has come, and progressedAt when the watch showed its last step.
+	generation   int64
+	furthest     rollout.Progress
+	progressedAt time.Time
 }
 
 // Next returns the sighting after a watch has shown the workload.
@@ -35,7 +40,22 @@ func (s Sighting) Next(w *workload.Workload, now time.Time) Sighting {
 	case s.template == next.template:
 		next.unseenAt = s.unseenAt
 	}
+	state := w.Rollout()
+	next.furthest, next.progressedAt = state.Progress, now
+	if !w.Unseen() && !state.Complete { // Only then the status counts the steps of a rollout.
+		next.generation = w.Generation()
+	}
+	if next.generation != 0 && next.generation == s.generation {
+		if next.furthest = s.furthest.Furthest(state.Progress); next.furthest == s.furthest {
+			next.progressedAt = s.progressedAt
+		}
+	}
 	return next
+}
+
+// shows reports whether the sighting is of this very version of the workload.
+func (s Sighting) shows(w *workload.Workload) bool {
+	return s.version != "" && s.version == w.Version()
 }
 
 // follows reports whether all Pods of the present template were created after a source had the given version. Dates cannot tell
@@ -50,7 +70,7 @@ func (s Sighting) follows(version string, w *workload.Workload) bool {
 
 // rest is how long the workload is known to have had its version.
 func (s Sighting) rest(w *workload.Workload, now time.Time) time.Duration {
-	if s.version != w.Version() {
+	if !s.shows(w) {
 		return 0
 	}
 	return now.Sub(s.at)

@@ -89,3 +89,32 @@ func deployment(t *testing.T, name, uid string, generation int64) *workload.Work
 	}
 	return w
 }
+
+func TestASightingDatesTheLastStepOfARollout(t *testing.T) {
+	var seen Sighting
+	began := time.Now()
+	for second, step := range []struct {
+		name               string
+		generation         int64
+		updated, available int32
+		stepped            int
+	}{
+		{"the rollout begins", 5, 0, 0, 0},
+		{"a Pod is created", 5, 1, 0, 1},
+		{"it is ready", 5, 1, 1, 2},
+		{"it is not ready any more", 5, 1, 0, 2},
+		{"it is ready again", 5, 1, 1, 2},
+		{"the spec changes", 6, 1, 0, 5},
+	} {
+		w := deployment(t, "web", "1", step.generation)
+		object := w.Object().(*appsv1.Deployment)
+		object.ResourceVersion, object.Spec.Replicas = strconv.Itoa(second+1), new(int32(3))
+		object.Status = appsv1.DeploymentStatus{
+			ObservedGeneration: step.generation, Replicas: step.updated, UpdatedReplicas: step.updated, AvailableReplicas: step.available,
+		}
+		seen = seen.Next(w, began.Add(time.Duration(second)*time.Second))
+		if got := int(seen.progressedAt.Sub(began).Seconds()); got != step.stepped {
+			t.Errorf("%s: the last step was in second %d, want %d", step.name, got, step.stepped)
+		}
+	}
+}

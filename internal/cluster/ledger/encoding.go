@@ -29,6 +29,8 @@ func encode(source deps.Source, record observation.Record) v1alpha1.SourceRecord
 		KeysOmitted:     record.Keys == nil,
 		Pending:         record.Pending,
 		ContentAt:       metav1.NewMicroTime(record.ContentAt),
+		Immutable:       record.Immutable,
+		Reborn:          record.Reborn,
 	}
 	for _, gap := range record.Gaps {
 		stored.Gaps = append(stored.Gaps, span(gap.From, gap.Until))
@@ -60,6 +62,8 @@ func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observatio
 		Keys:            decodeKeys(record),
 		Pending:         record.Pending,
 		ContentAt:       record.ContentAt.Time,
+		Immutable:       record.Immutable,
+		Reborn:          record.Reborn,
 	}
 	for _, gap := range record.Gaps {
 		decoded.Gaps = append(decoded.Gaps, observation.Gap{From: gap.From.Time, Until: gap.Until.Time})
@@ -73,7 +77,7 @@ func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observatio
 func encodeKeys(keys observation.Keys) []v1alpha1.KeyRecord {
 	var list []v1alpha1.KeyRecord
 	for _, key := range keys {
-		list = append(list, v1alpha1.KeyRecord{Name: key.Name, Digest: key.Digest, ChangedAt: metav1.NewMicroTime(key.ChangedAt)})
+		list = append(list, v1alpha1.KeyRecord{Name: key.Name, Digest: key.Digest, ChangedAt: metav1.NewMicroTime(key.ChangedAt), Added: key.Added})
 	}
 	return list
 }
@@ -84,14 +88,14 @@ func decodeKeys(record *v1alpha1.SourceRecord) observation.Keys {
 	}
 	keys := make([]observation.KeyRecord, len(record.Keys))
 	for i, key := range record.Keys {
-		keys[i] = observation.KeyRecord{Name: intern.String(key.Name), Digest: key.Digest, ChangedAt: key.ChangedAt.Time}
+		keys[i] = observation.KeyRecord{Name: intern.String(key.Name), Digest: key.Digest, ChangedAt: key.ChangedAt.Time, Added: key.Added}
 	}
 	return observation.KeysOf(keys...)
 }
 
 // weightOf is about how many bytes a record takes in a ledger object.
 func weightOf(source deps.Source, record observation.Record) int {
-	const ofRecord, ofKey, ofSpan = 350, 100, 90
+	const ofRecord, ofKey, ofSpan = 380, 115, 90
 	weight := ofRecord + len(source.Name) + ofSpan*(len(record.Gaps)+len(record.Certificates))
 	for _, key := range record.Keys {
 		weight += ofKey + len(key.Name)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"k8s.io/utils/clock"
+
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
 // tolerance is the difference below which the local clock is taken as it is. The Date header has whole seconds and
@@ -24,7 +26,9 @@ type Clock struct {
 	offset atomic.Int64
 	// observed is what the local clock showed at the last answer, in nanoseconds of Unix time.
 	observed atomic.Int64
-	ask      func(context.Context) error
+	// date is the Date header of the last answer, in seconds of Unix time.
+	date atomic.Int64
+	ask  func(context.Context) error
 }
 
 // New returns a clock that runs like local until it has seen an answer of the API server.
@@ -33,6 +37,12 @@ func New(local clock.PassiveClock) *Clock { return &Clock{local: local} }
 // Now is the present time on the API server's clock, to about a second when the clocks disagree and as exact as the
 // local clock when they agree.
 func (c *Clock) Now() time.Time { return c.local.Now().Add(time.Duration(c.offset.Load())) }
+
+// AfterAnswers is Now, but later than the date of the last answer. A write that an answer has shown is then never dated before a Pod
+// that was created earlier, even if the local clock is a little behind.
+func (c *Clock) AfterAnswers() time.Time {
+	return instant.Latest(c.Now(), time.Unix(c.date.Load(), int64(time.Microsecond)))
+}
 
 // AskWith sets the request that Confirm sends. The request must use a transport from Wrap. Call AskWith before using the clock.
 func (c *Clock) AskWith(ask func(context.Context) error) { c.ask = ask }
@@ -86,6 +96,7 @@ func (c *Clock) observe(date time.Time) {
 		offset = 0
 	}
 	c.offset.Store(int64(offset))
+	c.date.Store(date.Unix())
 	c.observed.Store(local.UnixNano())
 }
 

@@ -124,3 +124,10 @@ func answer(clock *servertime.Clock, date time.Time) error {
 	}
 	return response.Body.Close()
 }
+
+func TestNoChangeIsDatedBeforeTheAnswerThatShowedIt(t *testing.T) {
+	clock, date := servertime.New(clocktesting.NewFakePassiveClock(noon)), noon.Add(2*time.Second).Truncate(time.Second)
+	if err := answer(clock, date); err != nil || !clock.AfterAnswers().After(date) {
+		t.Errorf("dated %s after an answer of %s (%v)", clock.AfterAnswers(), date, err)
+	}
+}

@@ -142,6 +142,7 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 		Keys:            under.KeyDigests(content),
 
 		Void:              key.Kind == v1alpha1.Secret && len(content.Data) == 0,
+		Immutable:         content.Immutable,
 		CertificateEndsAt: observation.CertificateEnd(content.Data[corev1.TLSCertKey]),
 	}, true, nil
 }

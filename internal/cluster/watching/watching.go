@@ -79,10 +79,11 @@ type follower struct {
 
 // RoundTrip implements http.RoundTripper.
 func (f *follower) RoundTrip(request *http.Request) (*http.Response, error) {
-	if request.Method != http.MethodGet || request.URL.Query().Get("watch") == "" {
+	path := request.URL.Path
+	fillsNoCache := strings.HasSuffix(path, "/pods")
+	if request.Method != http.MethodGet || request.URL.Query().Get("watch") == "" || fillsNoCache {
 		return f.next.RoundTrip(request)
 	}
-	path := request.URL.Path
 	f.watches.trying(path)
 	response, err := f.next.RoundTrip(request)
 	switch {

@@ -31,11 +31,8 @@ type Channel int
 const (
 	// Environment is read once, when the container is created (env, envFrom).
 	Environment Channel = iota
-	// Volume is written by the kubelet before the first container of the Pod starts, as soon as the source exists, and refreshed some time
-	// after a change.
+	// Volume is written by the kubelet before the first container of the Pod starts, and refreshed some time after a change.
 	Volume
-	// OptionalVolume is a volume that the kubelet writes even if the source does not exist.
-	OptionalVolume
 )
 
 // Reader is a container that consumes a source, by one channel. The empty container name stands for every
@@ -66,19 +63,38 @@ func (r Reference) Reads(key string) bool { return r.Whole || slices.Contains(r.
 // tokens and credentials of volume drivers are not read by containers and do not count.
 func Extract(spec *corev1.PodSpec) []Reference {
 	found := collector{}
+	walk(spec, func() collector { return found })
+	return found.references()
+}
+
+// Fetches is Extract without merging. It has one reference for each time that the kubelet fetches a source: for the environment of a
+// container, or for a volume. A fetch succeeds only once all that it requires exists.
+func Fetches(spec *corev1.PodSpec) (fetches []Reference) {
+	var found []collector
+	walk(spec, func() collector {
+		found = append(found, collector{})
+		return found[len(found)-1]
+	})
+	for _, fetched := range found {
+		fetches = append(fetches, fetched.references()...)
+	}
+	return fetches
+}
+
+// walk gives the environment of each container, and each source of a volume, to the next collector.
+func walk(spec *corev1.PodSpec, next func() collector) {
 	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
 		for i := range containers {
-			found.environment(&containers[i])
+			next().environment(&containers[i])
 		}
 	}
 	mounts := mountsByVolume(spec)
 	for i := range spec.Volumes {
 		volume := &spec.Volumes[i]
 		for _, part := range partsOf(volume) {
-			found.volume(part, mounts[volume.Name])
+			next().volume(part, mounts[volume.Name])
 		}
 	}
-	return found.references()
 }
 
 // collector merges the uses of each source.
@@ -133,15 +149,11 @@ func (c collector) environment(container *corev1.Container) {
 }
 
 func (c collector) volume(part part, mounts []mount) {
-	channel := Volume
-	switch {
-	case len(mounts) == 0:
+	if len(mounts) == 0 {
 		mounts, part.optional = []mount{{}}, true // The kubelet leaves such a volume out, so that no Pod waits for it.
-	case part.optional:
-		channel = OptionalVolume
 	}
 	for _, m := range mounts {
-		reference := c.add(part.source, Reader{Container: m.container, Channel: channel}, part.optional, part.keysAt(m.subPath)...)
+		reference := c.add(part.source, Reader{Container: m.container, Channel: Volume}, part.optional, part.keysAt(m.subPath)...)
 		if part.optional {
 			continue
 		}

@@ -102,7 +102,7 @@ func TestExtractFindsEveryWayToConsumeASource(t *testing.T) {
 					{Name: "without", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "db", Optional: &isTrue}}},
 				},
 			},
-			want: []deps.Reference{ref(secret("db"), volume("app"), deps.Reader{Container: "app", Channel: deps.OptionalVolume})},
+			want: []deps.Reference{ref(secret("db"), volume("app"))},
 		},
 		"the sources of a projected volume, without tokens and the downward API": {
 			spec: corev1.PodSpec{

@@ -39,7 +39,7 @@ func TestARecreatedWorkloadMayHaveAdoptedOlderPods(t *testing.T) {
 
 // The controller recreates a deleted ControllerRevision, or an orphaning ReplicaSet, around the existing Pods.
 func TestARevisionThatIsYoungerThanItsPodsProvesNothing(t *testing.T) {
-	old := freshness.Pod{StartedAt: at(1), References: references, Containers: []freshness.Container{{Name: "app", StartedAt: at(1)}}}
+	old := pod(1)
 	unread := func(e *freshness.Evidence) { e.PodsRead = false }
 	waited := func(e *freshness.Evidence) { e.Waited = true }
 	for name, tc := range map[string]struct {

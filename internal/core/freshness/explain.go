@@ -19,7 +19,7 @@ const (
 	ByAge Proof = "Age"
 	// ByRevision: the revision that all Pods have is no older than the change.
 	ByRevision Proof = "Revision"
-	// ByPods: each container that reads the source started no earlier than the change, or none runs.
+	// ByPods: each Pod has a Ground.
 	ByPods Proof = "Pods"
 )
 
@@ -30,20 +30,15 @@ type Line struct {
 	Proof     Proof
 	// Bound is the instant up to which the proof covers changes. It is zero for a proof without a single instant.
 	Bound time.Time
-	// Readings are the runs of the containers that read the source, if the proof needed the Pods. Terminating Pods are left
-	// out; Lingering lists them.
+	// Readings are the Pods that consume the source, if the proof needed them. Terminating Pods are left out; Lingering lists them.
 	Readings []Reading
 }
 
-// Reading is one run of a container that reads a source.
+// Reading is the judgement of one Pod.
 type Reading struct {
-	Pod, Container string
-	Channel        deps.Channel
-	StartedAt      time.Time
-	// Bound is the instant up to which the container provably has the content: its start, or earlier if the volume may have lagged.
-	Bound time.Time
-	// Carries is true if Bound is no earlier than the change, or the container read equal content before.
-	Carries bool
+	Pod                  string
+	CreatedAt, ArrivedAt time.Time
+	Ground               Ground
 }
 
 // Explain gives the evidence for each change, newest first. It asks for no more evidence, so an unread revision or Pod list
@@ -65,7 +60,7 @@ func explain(source deps.Source, at time.Time, evidence Evidence) Line {
 	case !at.After(evidence.NoneOlder):
 		line.Proof, line.Bound = ByAge, evidence.NoneOlder
 	case evidence.Rollout.Complete && evidence.allOfRevision() && evidence.hasRevised(source, at):
-		line.Proof, line.Bound = ByRevision, evidence.revisionBound()
+		line.Proof, line.Bound = ByRevision, evidence.Revision.CreatedAt
 	default:
 		change := evidence.change(source, at)
 		line.Readings = readings(evidence.Pods, change)
@@ -88,17 +83,8 @@ func (c Coverage) bound(source deps.Source) time.Time {
 func readings(pods []Pod, change change) []Reading {
 	var list []Reading
 	for _, pod := range pods {
-		if pod.leaves() {
-			continue
-		}
-		for _, reader := range pod.readersOf(change.source) {
-			for _, container := range pod.readBy(reader) {
-				bound := pod.bound(container, reader, change)
-				list = append(list, Reading{
-					Pod: pod.Name, Container: container.Name, Channel: reader.Channel,
-					StartedAt: container.StartedAt, Bound: bound, Carries: change.carriedBy(container, bound),
-				})
-			}
+		if ground := pod.ground(change); !pod.leaves() && ground != Unconcerned {
+			list = append(list, Reading{Pod: pod.Name, CreatedAt: pod.CreatedAt, ArrivedAt: pod.ArrivedAt, Ground: ground})
 		}
 	}
 	return list

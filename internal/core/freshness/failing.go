@@ -12,7 +12,7 @@ import (
 // Failing reports whether a Pod that reads one of the changed sources is down, other than for starting. The change may be its cure.
 func Failing(changes Changes, pods []Pod) bool {
 	return slices.ContainsFunc(pods, func(pod Pod) bool {
-		return pod.Failing && !pod.leaves() && slices.ContainsFunc(pod.References, func(reference deps.Reference) bool {
+		return pod.Failing && !pod.leaves() && slices.ContainsFunc(pod.Fetches, func(reference deps.Reference) bool {
 			return !changes[reference.Source].IsZero()
 		})
 	})

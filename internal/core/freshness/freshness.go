@@ -1,7 +1,7 @@
 // Package freshness decides whether the running Pods of a workload provably carry the last change of every source in scope.
 //
-// It compares each source with the containers that read it, so a source cannot make any other container stale. Each rule
-// yields a bound that holds even if clocks disagree. A change exactly at a bound counts as carried.
+// A Pod carries a change if it came to its node after that change. No rule rests on how long a kubelet takes. A change exactly at a
+// bound counts as carried.
 package freshness
 
 import (
@@ -90,19 +90,16 @@ type Evidence struct {
 	NoneOlder time.Time
 	// Rollout is the state of the present rollout.
 	Rollout rollout.State
-	// Appeared holds the changes that created a source with no earlier content on record. A Pod that requires such a source
-	// has waited for it.
-	Appeared Changes
+	// Debuts holds the sources whose last change brought a source or keys into being.
+	Debuts map[deps.Source]*observation.Debut
 	// Returned holds the sources whose last change only brought back the content from before a gap.
 	Returned map[deps.Source]*observation.Return
 	// Settled is true if no restart is open for the changes, because KICK judged them when they came. The order within a
-	// second is no longer known, so a change in the second of a Pod's start counts as carried.
+	// second is no longer known, so a change in the second of a Pod's arrival counts as carried.
 	Settled bool
 	// Carried are the changes that the present template's stamp is known to cover. It is set only when KICK issued the
 	// stamp that the template carries: any other stamp proves nothing.
 	Carried Coverage
-	// Stamp is the restartedAt annotation on the present template, whoever wrote it.
-	Stamp string
 	// Revision is the revision of the present template, nil when not found.
 	Revision *rollout.Revision
 	// RevisionRead is true once Revision has been looked up.
@@ -113,8 +110,8 @@ type Evidence struct {
 	// Waited is true if the restart has waited long enough for somebody to delete the revision. Its controller then
 	// recreates the revision around the old Pods (kubectl delete replicaset --cascade=orphan).
 	Waited bool
-	// RunsSince is an instant since which some Pod of the current template has run without a container restart, as far as
-	// the workload's status shows. It is zero if unknown.
+	// RunsSince is an instant since which some Pod of the current template has run, as far as the workload's status shows. It is
+	// zero if unknown.
 	RunsSince time.Time
 	// Pods are the Pods of the workload, including terminating Pods. These need no restart and affect no verdict.
 	Pods []Pod
@@ -140,7 +137,7 @@ const (
 // Verdict is the result of a judgement.
 type Verdict struct {
 	Outcome Outcome
-	// Stale are the changes that some running container does not provably carry.
+	// Stale are the changes that some Pod does not provably carry.
 	Stale Changes
 	// Recalled is true if the verdict comes from an earlier finding. That is enough to keep waiting, but not to restart.
 	Recalled bool
@@ -165,11 +162,11 @@ func Judge(changes Changes, evidence Evidence) Verdict {
 	if len(open) == 0 {
 		return Verdict{Outcome: Fresh}
 	}
-	return judgeContainers(changes, open, evidence)
+	return judgePods(changes, open, evidence)
 }
 
-// judgeContainers judges those of the changes that no proof of the template covers.
-func judgeContainers(changes, open Changes, evidence Evidence) Verdict {
+// judgePods judges those of the changes that no proof of the template covers.
+func judgePods(changes, open Changes, evidence Evidence) Verdict {
 	switch lacked := evidence.Earlier.lacked(open); {
 	case evidence.PodsRead:
 	case evidence.anyReturned(open) && !maps.EqualFunc(evidence.Earlier.Asked, changes, time.Time.Equal):
@@ -210,28 +207,12 @@ func JudgeTemplate(changes Changes, evidence Evidence) Verdict {
 	return Verdict{Outcome: Stale, Stale: open}
 }
 
-// Awaited returns the changes of sources whose reading container is not running in some Pod. It is unknown whether an
-// earlier run of that container has read them.
-func Awaited(changes Changes, pods []Pod) Changes {
-	return changes.filter(func(source deps.Source, _ time.Time) bool {
-		return slices.ContainsFunc(pods, func(pod Pod) bool {
-			return !pod.leaves() && slices.ContainsFunc(pod.readersOf(source), func(reader deps.Reader) bool {
-				return len(pod.readBy(reader)) == 0
-			})
-		})
-	})
-}
-
 // Lingering returns the terminating Pods that may lack one of the changes. Until they are gone, old credentials may still be in use.
-func Lingering(changes Changes, pods []Pod) []Pod {
-	var lingering []Pod
-	for _, pod := range pods {
-		lacked := changes.filter(func(source deps.Source, at time.Time) bool { return pod.lacks(change{source: source, at: at}) })
-		if pod.leaves() && len(lacked) > 0 {
-			lingering = append(lingering, pod)
-		}
-	}
-	return lingering
+func Lingering(changes Changes, evidence Evidence) []Pod {
+	return slices.DeleteFunc(slices.Clone(evidence.Pods), func(pod Pod) bool {
+		lacks := func(source deps.Source, at time.Time) bool { return pod.lacks(evidence.change(source, at)) }
+		return !pod.leaves() || len(changes.filter(lacks)) == 0
+	})
 }
 
 // ranBefore reports whether some Pod provably ran before each of the changes. With mixed templates that proves nothing,
@@ -240,17 +221,34 @@ func (e Evidence) ranBefore(changes Changes) bool {
 	return e.allOfRevision() && !e.anyReturned(changes) && !e.RunsSince.IsZero() && len(changes.After(e.RunsSince)) == len(changes)
 }
 
+func (e Evidence) anyReturned(changes Changes) bool {
+	return len(changes.filter(func(source deps.Source, _ time.Time) bool { return e.Returned[source] != nil })) > 0
+}
+
 // change is one change of a source, with the evidence that concerns it.
 type change struct {
-	source deps.Source
-	at     time.Time
-	// appeared and settled come from Evidence.Appeared and Evidence.Settled.
-	appeared, settled bool
-	returned          *observation.Return
+	source   deps.Source
+	at       time.Time
+	settled  bool
+	debut    *observation.Debut
+	returned *observation.Return
 }
 
 func (e Evidence) change(source deps.Source, at time.Time) change {
-	return change{source: source, at: at, appeared: at.Equal(e.Appeared[source]), settled: e.Settled, returned: e.returned(source)}
+	return change{source: source, at: at, settled: e.Settled, debut: e.Debuts[source], returned: e.returned(source)}
+}
+
+// returned describes the content that came back after a gap, nil for a source that changed otherwise. Its date is left out if the
+// template proves that all Pods are younger.
+func (e Evidence) returned(source deps.Source) *observation.Return {
+	back := e.Returned[source]
+	if back == nil || !e.Rollout.Complete || !e.allOfRevision() {
+		return back
+	}
+	if e.Carried.covers(source, back.ContentAt) || e.hasRevised(source, back.ContentAt) {
+		return &observation.Return{Gaps: back.Gaps}
+	}
+	return back
 }
 
 // anyLacks reports whether some Pod that is not terminating may lack the change.
@@ -258,7 +256,7 @@ func anyLacks(pods []Pod, change change) bool {
 	return slices.ContainsFunc(pods, func(pod Pod) bool { return !pod.leaves() && pod.lacks(change) })
 }
 
-// ReadBefore reports whether some staying Pod read a source before the second in which it changed.
+// ReadBefore reports whether some staying Pod may have read a source before the second in which it changed.
 func ReadBefore(source deps.Source, changedAt time.Time, pods []Pod) bool {
 	return anyLacks(pods, change{source: source, at: changedAt.Truncate(time.Second)})
 }

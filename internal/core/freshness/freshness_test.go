@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
@@ -24,18 +22,12 @@ var (
 
 	wish = deps.Source{Kind: v1alpha1.Manual, Name: "jane"}
 
-	// The container app reads db from its environment and cfg from a volume; the container log reads neither.
-	references = []deps.Reference{
-		{Source: cfg, Readers: []deps.Reader{{Container: "app", Channel: deps.Volume}}},
-		{Source: db, Readers: []deps.Reader{{Container: "app", Channel: deps.Environment}}},
-	}
+	references = []deps.Reference{{Source: cfg}, {Source: db}}
 )
 
-// pod was taken up at 10 s, as soon as its revision was made.
-func pod(appStart float64) freshness.Pod {
-	return freshness.Pod{StartedAt: at(10), FirstRun: at(10), References: references, Containers: []freshness.Container{
-		{Name: "app", StartedAt: at(appStart)}, {Name: "log", StartedAt: at(10)},
-	}}
+// pod was created and came to its node at some second.
+func pod(arrived float64) freshness.Pod {
+	return freshness.Pod{CreatedAt: at(arrived), ArrivedAt: at(arrived), Fetches: references}
 }
 
 // evidence of a complete rollout: the workload made at 0 s, its revision at 10 s.
@@ -108,27 +100,6 @@ func TestJudge(t *testing.T) {
 			evidence: evidence(unread, carried(cfg, 500), func(e *freshness.Evidence) { e.Carried.Through = at(400) }),
 			want:     freshness.Verdict{Outcome: freshness.Fresh},
 		},
-		"in the second of the revision, before the stamp that made it": {
-			changes: freshness.Changes{db: at(10.3)},
-			evidence: evidence(func(e *freshness.Evidence) {
-				e.PodsRead, e.Stamp = false, at(10.4).Format(time.RFC3339Nano)
-			}),
-			want: freshness.Verdict{Outcome: freshness.Fresh},
-		},
-		"in the second of the revision, after the stamp that made it": {
-			changes: freshness.Changes{db: at(10.5)},
-			evidence: evidence(func(e *freshness.Evidence) {
-				e.PodsRead, e.Stamp = false, at(10.4).Format(time.RFC3339Nano)
-			}),
-			want: freshness.Verdict{Outcome: freshness.NeedsPods},
-		},
-		"a stamp from the future does not make the revision younger": {
-			changes: freshness.Changes{db: at(12)},
-			evidence: evidence(func(e *freshness.Evidence) {
-				e.PodsRead, e.Stamp = false, "2100-01-01T00:00:00Z"
-			}),
-			want: freshness.Verdict{Outcome: freshness.NeedsPods},
-		},
 		"newer than what the stamp covers": {
 			changes:  freshness.Changes{db: at(500.000001)},
 			evidence: evidence(carried(db, 500), pods(pod(20))),
@@ -172,11 +143,11 @@ func TestJudge(t *testing.T) {
 			}),
 			want: freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{db: at(5)}},
 		},
-		"every Pod started after the change": {
+		"every Pod arrived after the change": {
 			changes: freshness.Changes{db: at(20)}, evidence: evidence(pods(pod(20), pod(30))),
 			want: freshness.Verdict{Outcome: freshness.Fresh},
 		},
-		"one Pod started before the change": {
+		"one Pod arrived before the change": {
 			changes: freshness.Changes{db: at(25)}, evidence: evidence(pods(pod(20), pod(30))),
 			want: freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{db: at(25)}},
 		},
@@ -188,7 +159,7 @@ func TestJudge(t *testing.T) {
 			changes: freshness.Changes{db: at(20)}, evidence: evidence(pods(pod(20), pod(30)), late),
 			want: freshness.Verdict{Outcome: freshness.NeedsPods},
 		},
-		"a Pod that started in the second of the change may have started before it": {
+		"a Pod that arrived in the second of the change may have arrived before it": {
 			changes: freshness.Changes{db: at(20.7)}, evidence: evidence(pods(pod(20))),
 			want: freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{db: at(20.7)}},
 		},
@@ -196,27 +167,23 @@ func TestJudge(t *testing.T) {
 			changes: freshness.Changes{db: at(25), wish: at(10)}, evidence: evidence(pods(pod(20))),
 			want: freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{db: at(25)}},
 		},
-		"a Pod of an older template reads what that one says": {
-			changes: freshness.Changes{db: at(25)},
-			evidence: evidence(pods(pod(30), freshness.Pod{
-				References: []deps.Reference{{Source: db, Readers: []deps.Reader{{Container: "log", Channel: deps.Environment}}}},
-				Containers: []freshness.Container{{Name: "app", StartedAt: at(30)}, {Name: "log", StartedAt: at(20)}},
-			})),
-			want: freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{db: at(25)}},
-		},
 		"a Pod of an older template that does not read the source is no matter": {
-			changes: freshness.Changes{db: at(25)},
-			evidence: evidence(pods(pod(30), freshness.Pod{
-				Containers: []freshness.Container{{Name: "app", StartedAt: at(20)}},
-			})),
+			changes: freshness.Changes{db: at(25)}, evidence: evidence(pods(pod(30), freshness.Pod{CreatedAt: at(20), ArrivedAt: at(20)})),
 			want: freshness.Verdict{Outcome: freshness.Fresh},
 		},
-		"a person's wish concerns every container": {
-			changes: freshness.Changes{wish: at(25)},
-			evidence: evidence(pods(freshness.Pod{
-				Containers: []freshness.Container{{Name: "app", StartedAt: at(30)}, {Name: "log", StartedAt: at(20)}},
-			})),
-			want: freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{wish: at(25)}},
+		"in the second of the revision, and written before its template": {
+			changes:  freshness.Changes{db: at(10.4)},
+			evidence: evidence(pods(pod(10)), func(e *freshness.Evidence) { e.Preceding = freshness.Changes{db: at(10.4)} }),
+			want:     freshness.Verdict{Outcome: freshness.Fresh},
+		},
+		"written before a template whose revision is older": {
+			changes:  freshness.Changes{db: at(11.4)},
+			evidence: evidence(pods(pod(11)), func(e *freshness.Evidence) { e.Preceding = freshness.Changes{db: at(11.4)} }),
+			want:     freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{db: at(11.4)}},
+		},
+		"in the second of a Pod's arrival, and judged when it came": {
+			changes: freshness.Changes{db: at(20.9), cfg: at(21)}, evidence: evidence(pods(pod(20)), func(e *freshness.Evidence) { e.Settled = true }),
+			want: freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{cfg: at(21)}},
 		},
 		"no Pod runs, so none is stale": {
 			changes: freshness.Changes{db: at(500)}, evidence: evidence(pods()),
@@ -246,101 +213,6 @@ func TestJudgeTemplateAsksWhetherAnotherRevisionWouldHelp(t *testing.T) {
 			got := freshness.JudgeTemplate(freshness.Changes{db: at(tc.change)}, evidence(stuck))
 			if got.Outcome != tc.want {
 				t.Errorf("outcome %v, want %v", got.Outcome, tc.want)
-			}
-		})
-	}
-}
-
-func TestPodOf(t *testing.T) {
-	start := metav1.NewTime(at(1))
-	running := func(name string, seconds float64, restarts int32) corev1.ContainerStatus {
-		return corev1.ContainerStatus{Name: name, RestartCount: restarts, State: corev1.ContainerState{
-			Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(at(seconds))},
-		}}
-	}
-	live := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", EnvFrom: []corev1.EnvFromSource{
-		{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "db"}}},
-	}}}}, Status: corev1.PodStatus{
-		Phase: corev1.PodRunning, StartTime: &start,
-		InitContainerStatuses: []corev1.ContainerStatus{
-			{Name: "init", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
-				StartedAt: metav1.NewTime(at(2)), FinishedAt: metav1.NewTime(at(3)),
-			}}},
-			running("sidecar", 4, 0),
-		},
-		ContainerStatuses: []corev1.ContainerStatus{
-			running("app", 9, 2),
-			{Name: "waiting", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{}}},
-			{Name: "exited", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
-				StartedAt: metav1.NewTime(at(5)), FinishedAt: metav1.NewTime(at(300)),
-			}}},
-		},
-	}}
-	got, runs := freshness.PodOf(live)
-	want := freshness.Pod{StartedAt: at(1), Containers: []freshness.Container{
-		{Name: "init", StartedAt: at(2)},
-		{Name: "sidecar", StartedAt: at(4)},
-		{Name: "app", StartedAt: at(9)},
-	}, Waiting: []freshness.Container{
-		{Name: "waiting"},
-		{Name: "exited", FilesAsOf: at(180)},
-	}, FirstRun: at(2), References: []deps.Reference{
-		{Source: db, Readers: []deps.Reader{{Container: "app", Channel: deps.Environment}}, Whole: true, Required: true},
-	}}
-	if diff := cmp.Diff(want, got); diff != "" || !runs {
-		t.Errorf("runs %v; evidence (-want +got):\n%s", runs, diff)
-	}
-
-	for name, change := range map[string]func(*corev1.Pod){
-		"finished": func(p *corev1.Pod) { p.Status.Phase = corev1.PodSucceeded },
-		"failed":   func(p *corev1.Pod) { p.Status.Phase = corev1.PodFailed },
-		"shutting down, with no container left": func(p *corev1.Pod) {
-			p.DeletionTimestamp = &start
-			p.Status.InitContainerStatuses, p.Status.ContainerStatuses = p.Status.InitContainerStatuses[:1], nil
-		},
-	} {
-		gone := live.DeepCopy()
-		change(gone)
-		if _, runs := freshness.PodOf(gone); runs {
-			t.Errorf("a Pod that is %s counts as running", name)
-		}
-	}
-}
-
-// The kubelet dates by the clock of its node, the API server creations and writes by its own.
-func TestPodOfANodeWhoseClockIsWrong(t *testing.T) {
-	status := func(written float64) []metav1.ManagedFieldsEntry {
-		stamp := metav1.NewTime(at(written))
-		return []metav1.ManagedFieldsEntry{{Manager: "kubelet", Subresource: "status", Time: &stamp}}
-	}
-	for name, tc := range map[string]struct {
-		started float64
-		ready   float64
-		written []metav1.ManagedFieldsEntry
-		want    float64
-	}{
-		"right":                                {started: 3, ready: 5, written: status(5), want: 3},
-		"right, and not known when written":    {started: 3, ready: 5, want: 3},
-		"right, and another one wrote later":   {started: 3, ready: 5, written: append(status(5), status(9)...), want: 3},
-		"ahead":                                {started: 123, ready: 123, written: status(4), want: 1},
-		"ahead, and it was ready late":         {started: 123, ready: 183, written: status(64), want: 1},
-		"ahead, and it was written once again": {started: 123, ready: 125, written: append(status(4), status(6)...), want: 1},
-		"ahead by a second":                    {started: 5, ready: 5, written: status(4), want: 1},
-		"behind":                               {started: -117, ready: -115, written: status(5), want: 1},
-		"behind by less than the Pod waited":   {started: 2, ready: 4, written: status(90), want: 2},
-	} {
-		t.Run(name, func(t *testing.T) {
-			taken := metav1.NewTime(at(tc.started))
-			got, _ := freshness.PodOf(&corev1.Pod{
-				ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(at(1)), ManagedFields: tc.written},
-				Status: corev1.PodStatus{
-					StartTime:         &taken,
-					Conditions:        []corev1.PodCondition{{Type: corev1.PodReady, LastTransitionTime: metav1.NewTime(at(tc.ready))}},
-					ContainerStatuses: []corev1.ContainerStatus{{Name: "app", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: taken}}}},
-				},
-			})
-			if !got.StartedAt.Equal(at(tc.want)) || !got.Containers[0].StartedAt.Equal(at(tc.want)) {
-				t.Errorf("the Pod started at %s and its container at %s, want %s", got.StartedAt, got.Containers[0].StartedAt, at(tc.want))
 			}
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -27,10 +28,6 @@ func TestAPodThatShutsDownNeedsNoRestart(t *testing.T) {
 			t.Errorf("%s is explained as proved by %s with %v", line.Source, line.Proof, line.Readings)
 		}
 	}
-	unstarted := leaving(freshness.Pod{References: references})
-	if awaited := freshness.Awaited(changes, []freshness.Pod{unstarted}); len(awaited) > 0 {
-		t.Errorf("a Pod that shuts down is to start and read %v", awaited)
-	}
 }
 
 func TestAPodThatShutsDownLingersWhileItMayLackAChange(t *testing.T) {
@@ -39,11 +36,11 @@ func TestAPodThatShutsDownLingersWhileItMayLackAChange(t *testing.T) {
 		pod     freshness.Pod
 		want    bool
 	}{
-		"it started before the change":           {freshness.Changes{db: at(25)}, leaving(pod(20)), true},
-		"it started before one of the changes":   {freshness.Changes{db: at(25), cfg: at(10)}, leaving(pod(20)), true},
-		"it started after the changes":           {freshness.Changes{db: at(15), cfg: at(10)}, leaving(pod(20)), false},
-		"it reads nothing that has changed":      {freshness.Changes{db: at(25)}, leaving(freshness.Pod{Containers: pod(20).Containers}), false},
-		"it started before a person's wish":      {freshness.Changes{wish: at(25)}, leaving(pod(20)), true},
+		"it arrived before the change":           {freshness.Changes{db: at(25)}, leaving(pod(20)), true},
+		"it arrived before one of the changes":   {freshness.Changes{db: at(25), cfg: at(10)}, leaving(pod(20)), true},
+		"it arrived after the changes":           {freshness.Changes{db: at(15), cfg: at(20)}, leaving(pod(20)), false},
+		"it reads nothing that has changed":      {freshness.Changes{db: at(25)}, leaving(freshness.Pod{ArrivedAt: at(20)}), false},
+		"it arrived before a person's wish":      {freshness.Changes{wish: at(25)}, leaving(pod(20)), true},
 		"it stays, and is the verdict's concern": {freshness.Changes{db: at(25)}, pod(20), false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -51,23 +48,20 @@ func TestAPodThatShutsDownLingersWhileItMayLackAChange(t *testing.T) {
 			if tc.want {
 				want = []freshness.Pod{tc.pod}
 			}
-			if diff := cmp.Diff(want, freshness.Lingering(tc.changes, []freshness.Pod{pod(30), tc.pod})); diff != "" {
+			if diff := cmp.Diff(want, freshness.Lingering(tc.changes, evidence(pods(pod(30), tc.pod))), cmpopts.EquateEmpty()); diff != "" {
 				t.Errorf("lingering Pods (-want +got):\n%s", diff)
 			}
 		})
 	}
 }
 
+// The status names no running container, as while the kubelet waits for a hook.
 func TestPodOfATerminatingPodHasTheEndOfItsGrace(t *testing.T) {
 	end := metav1.NewTime(at(60))
 	got, runs := freshness.PodOf(&corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: "web-1-a", DeletionTimestamp: &end, DeletionGracePeriodSeconds: new(int64(30))},
-		Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{
-			{Name: "app", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(at(20))}}},
-			{Name: "log", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{StartedAt: metav1.NewTime(at(20))}}},
-		}},
 	})
-	if !runs || !got.LeavesBy.Equal(at(60)) || !got.LeavesSince.Equal(at(30)) || len(got.Containers) != 1 {
+	if !runs || !got.LeavesBy.Equal(at(60)) || !got.LeavesSince.Equal(at(30)) {
 		t.Errorf("runs %v, evidence %+v", runs, got)
 	}
 	if staying, _ := freshness.PodOf(&corev1.Pod{}); staying.LeavesBy != (time.Time{}) {

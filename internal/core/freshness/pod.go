@@ -9,125 +9,108 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// Pod is the evidence of one Pod that runs, or is going to.
+// Pod is the evidence of one Pod that runs, or is going to. Its times are whole seconds on the API server's clock.
 type Pod struct {
-	Name string
-	// LeavesBy is the end of a terminating Pod's grace period on the API server's clock, and zero for other Pods. The Pod
-	// keeps its old content until it is gone, which takes longer if its node does not answer.
-	LeavesBy time.Time
-	// LeavesSince is when it began to shut down.
-	LeavesSince time.Time
-	// StartedAt is when the kubelet accepted the Pod, or the Pod's creation if the kubelet's clock is wrong. The volumes
-	// were written later.
-	StartedAt time.Time
-	// FirstRun is the earliest start of a container that is on record. The volumes were written before it.
-	FirstRun time.Time
-	// Containers lists the containers that have read their sources.
-	Containers []Container
-	// Waiting lists the containers that have yet to start, or to start again, in a Pod that the kubelet has accepted.
-	Waiting []Container
-	// References come from the Pod's own spec, because OnDelete or a partition may keep a Pod of an older template.
-	References []deps.Reference
+	Name      string
+	CreatedAt time.Time
+	// ArrivedAt is when the Pod came to its node, zero while it has none. The kubelet read its sources later.
+	ArrivedAt time.Time
+	// LeavesSince and LeavesBy bound the grace period of a terminating Pod, and are zero for other Pods. The Pod keeps its old
+	// content until it is gone, which takes longer if its node does not answer.
+	LeavesSince, LeavesBy time.Time
+	// Fetches come from the Pod's own spec, because OnDelete or a partition may keep a Pod of an older template.
+	Fetches []deps.Reference
+	Runs    Runs
 	// Failing is true for a Pod that is down, other than for starting.
 	Failing bool
 }
 
-// Container is the run of a container in a Pod, in whole seconds.
-type Container struct {
-	Name string
-	// StartedAt is the start of the run, or the creation of the Pod where the kubelet's clock cannot be right.
-	StartedAt time.Time
-	// FilesAsOf is an instant up to which the container's files had all changes when it started. It is zero if the start of
-	// the Pod is the only proof.
-	FilesAsOf time.Time
-}
-
-// PodOf extracts the evidence of a Pod. It returns false for a Pod that has finished, or is terminating and has no running container.
+// PodOf extracts the evidence of a Pod. It returns false for a Pod that has finished. Any other Pod may run containers, since the
+// kubelet reports none while it waits for a hook or an image.
 func PodOf(pod *corev1.Pod) (Pod, bool) {
 	if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 		return Pod{}, false
 	}
-	if pod.DeletionTimestamp != nil && !runsContainers(&pod.Status) {
-		return Pod{}, false
+	evidence := Pod{
+		Name: pod.Name, CreatedAt: pod.CreationTimestamp.Time, ArrivedAt: arrival(pod), Fetches: deps.Fetches(&pod.Spec), Failing: fails(pod),
 	}
-	evidence := Pod{Name: pod.Name, StartedAt: pod.CreationTimestamp.Time, References: deps.Extract(&pod.Spec), Failing: fails(pod)}
+	evidence.Runs = runsOf(pod, evidence.ArrivedAt)
 	if pod.DeletionTimestamp != nil {
 		evidence.LeavesBy = pod.DeletionTimestamp.Time
 		evidence.LeavesSince = evidence.LeavesBy.Add(-time.Duration(ptr.Deref(pod.DeletionGracePeriodSeconds, 0)) * time.Second)
 	}
-	if pod.Status.StartTime != nil {
-		evidence.StartedAt = started(pod, pod.Status.StartTime.Time)
-	}
-	runs := runsOf(pod)
-	evidence.FirstRun = firstOf(runs)
-	for _, r := range runs {
-		// A finished init container counts, because the others use its output. Any other container that is not running reads
-		// its sources again at its next start.
-		if r.running || r.initial && r.over() {
-			evidence.Containers = append(evidence.Containers, Container{Name: r.name, StartedAt: r.began, FilesAsOf: filesOf(r, runs)})
-		} else {
-			evidence.Waiting = append(evidence.Waiting, r.waiting())
-		}
-	}
 	return evidence, true
-}
-
-func runsContainers(status *corev1.PodStatus) bool {
-	running := func(container corev1.ContainerStatus) bool { return container.State.Running != nil }
-	return slices.ContainsFunc(status.InitContainerStatuses, running) || slices.ContainsFunc(status.ContainerStatuses, running)
 }
 
 // leaves reports whether the Pod is shutting down. A restart does nothing for it.
 func (p *Pod) leaves() bool { return !p.LeavesBy.IsZero() }
 
-// lacks reports whether some container may have read the source before the change, and not since.
-func (p *Pod) lacks(change change) bool {
-	return slices.ContainsFunc(p.readersOf(change.source), func(reader deps.Reader) bool {
-		return slices.ContainsFunc(p.readBy(reader), func(container Container) bool {
-			return !change.carriedBy(container, p.bound(container, reader, change))
-		})
+// Ground says why a Pod carries a change.
+type Ground int
+
+// The grounds.
+const (
+	// Older: nothing proves that the Pod carries the change.
+	Older Ground = iota
+	// Younger: the Pod came to its node after the change. For a restart by hand, it was created after the wish.
+	Younger
+	// Unplaced: the Pod has no node yet, so it has read nothing.
+	Unplaced
+	// Unconcerned: the Pod does not consume the source.
+	Unconcerned
+	// Awaited: the Pod could not start without this content.
+	Awaited
+	// Undisturbed: the content has returned, and the Pod's readers have run since before it left.
+	Undisturbed
+)
+
+// ground judges one Pod against one change.
+func (p *Pod) ground(change change) Ground {
+	since, fetches := p.ArrivedAt, p.fetchesOf(change.source)
+	switch {
+	case change.source.Kind == v1alpha1.Manual:
+		since = p.CreatedAt
+	case len(fetches) == 0:
+		return Unconcerned
+	case since.IsZero():
+		return Unplaced
+	}
+	if change.settled {
+		since = since.Add(time.Second - time.Microsecond)
+	}
+	switch {
+	case !change.at.After(since):
+		return Younger
+	case p.awaited(change, fetches):
+		return Awaited
+	case p.undisturbed(change, since, fetches):
+		return Undisturbed
+	default:
+		return Older
+	}
+}
+
+func (p *Pod) lacks(change change) bool { return p.ground(change) == Older }
+
+func (p *Pod) fetchesOf(source deps.Source) []deps.Reference {
+	return slices.DeleteFunc(slices.Clone(p.Fetches), func(fetch deps.Reference) bool { return fetch.Source != source })
+}
+
+// awaited reports whether each fetch of the source requires something that the change brought into being. A reader that ran before
+// the change disproves that: the source had a former life that KICK did not see.
+func (p *Pod) awaited(change change, fetches []deps.Reference) bool {
+	return change.debut != nil && !slices.ContainsFunc(fetches, func(fetch deps.Reference) bool {
+		return !change.debut.Unblocks(fetch) || p.Runs.anyBefore(fetch.Readers, change.at.Truncate(time.Second))
 	})
 }
 
-func (p *Pod) readersOf(source deps.Source) []deps.Reader {
-	if source.Kind == v1alpha1.Manual {
-		return []deps.Reader{{}} // A manual restart counts as a source that every container reads at its start.
-	}
-	for i := range p.References {
-		if p.References[i].Source == source {
-			return p.References[i].Readers
-		}
-	}
-	return nil
-}
-
-// readBy returns the runs of the reading container in the Pod.
-func (p *Pod) readBy(reader deps.Reader) []Container {
-	var runs []Container
-	for _, container := range p.Containers {
-		if reader.Container == "" || reader.Container == container.Name {
-			runs = append(runs, container)
-		}
-	}
-	return runs
-}
-
-// bound returns the latest instant up to which a container provably has the content of a source. It reads its environment at
-// its start. Its files were written after the start of the Pod, and perhaps never refreshed.
-func (p *Pod) bound(container Container, reader deps.Reader, change change) time.Time {
-	if reader.Channel == deps.Environment || reader.Container == "" {
-		return container.StartedAt
-	}
-	files := instant.Latest(p.StartedAt, container.FilesAsOf)
-	if change.settled {
-		files = instant.Latest(files, p.StartedAt.Add(time.Second-time.Microsecond))
-	}
-	// The kubelet writes a volume only once its required sources exist.
-	if change.appeared && reader.Channel == deps.Volume && !change.at.After(p.FirstRun) {
-		files = instant.Latest(files, change.at)
-	}
-	return files
+// undisturbed reports whether the Pod came with the content that has returned, and no reader has started since that content left.
+func (p *Pod) undisturbed(change change, arrived time.Time, fetches []deps.Reference) bool {
+	back := change.returned
+	return back != nil && !back.ContentAt.After(arrived) && !slices.ContainsFunc(fetches, func(fetch deps.Reference) bool {
+		last, running := p.Runs.lastStart(fetch.Readers)
+		return !running || back.Missed(arrived, last.Add(time.Second))
+	})
 }

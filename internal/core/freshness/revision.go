@@ -25,7 +25,7 @@ func (e Evidence) hasRevised(source deps.Source, at time.Time) bool {
 	sameSecond := at.Before(e.Revision.CreatedAt.Add(time.Second))
 	// A recreated workload adopts its revision, so the write of its template says nothing about the age of the Pods.
 	adopted := e.Revision.CreatedAt.Before(e.CreatedAt)
-	return !at.After(e.revisionBound()) || sameSecond && !adopted && at.Equal(e.Preceding[source])
+	return !at.After(e.Revision.CreatedAt) || sameSecond && !adopted && at.Equal(e.Preceding[source])
 }
 
 func (e Evidence) hasNotRevised(source deps.Source, at time.Time) bool {
@@ -35,18 +35,6 @@ func (e Evidence) hasNotRevised(source deps.Source, at time.Time) bool {
 // remade reports whether the current revision is younger than one of its Pods, because it was deleted and recreated.
 func (e Evidence) remade() bool {
 	return e.Rollout.Complete && e.allOfRevision() && slices.ContainsFunc(e.Pods, func(pod Pod) bool {
-		return !pod.leaves() && pod.StartedAt.Before(e.Revision.CreatedAt)
+		return !pod.leaves() && pod.CreatedAt.Before(e.Revision.CreatedAt)
 	})
-}
-
-// revisionBound returns when the current revision was created. The API server dates it in whole seconds. A stamp within that
-// second is more exact, because it was on the template before the revision existed. Any writer's stamp is safe to use, since
-// it moves the bound by less than a second.
-func (e Evidence) revisionBound() time.Time {
-	created := e.Revision.CreatedAt
-	stamp, err := time.Parse(time.RFC3339Nano, e.Stamp)
-	if err == nil && stamp.After(created) && stamp.Before(created.Add(time.Second)) {
-		return stamp
-	}
-	return created
 }

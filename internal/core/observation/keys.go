@@ -24,6 +24,8 @@ type KeyRecord struct {
 	Digest []byte
 	// ChangedAt is when the value last changed, appeared or went.
 	ChangedAt time.Time
+	// Added is true while the key has its first value, and KICK has seen the source without the key.
+	Added bool
 }
 
 // KeysOf sorts records by name. If a name is repeated, the first record wins.
@@ -53,13 +55,19 @@ func (k Keys) observe(seen map[string][]byte, changedAt time.Time) Keys {
 	}
 	next := k.begin(len(seen), changedAt)
 	for name, digest := range seen {
-		if known, ok := k.Of(name); ok && bytes.Equal(known.Digest, digest) {
-			next = append(next, known)
-			continue
+		known, ok := k.Of(name)
+		if !ok || !bytes.Equal(known.Digest, digest) {
+			known = KeyRecord{Name: name, Digest: digest, ChangedAt: changedAt, Added: !ok && k.complete()}
 		}
-		next = append(next, KeyRecord{Name: name, Digest: digest, ChangedAt: changedAt})
+		next = append(next, known)
 	}
 	return KeysOf(append(next, k.without(seen, changedAt)...)...)
+}
+
+// complete reports whether the records name every key that KICK has seen in the source.
+func (k Keys) complete() bool {
+	_, forgot := k.Of(unlisted)
+	return k != nil && !forgot
 }
 
 // begin starts a new list of records. It adds the record unlisted if the source had too many keys before.
@@ -114,9 +122,10 @@ func (k Keys) rebase(seen map[string][]byte, changedAt time.Time, written bool) 
 	for name, digest := range seen {
 		known, _ := k.Of(name)
 		if written || known.ChangedAt.IsZero() {
-			known.ChangedAt = changedAt
+			known = KeyRecord{Name: name, ChangedAt: changedAt}
 		}
-		next = append(next, KeyRecord{Name: name, Digest: digest, ChangedAt: known.ChangedAt})
+		known.Digest = digest
+		next = append(next, known)
 	}
 	return KeysOf(append(next, k.without(seen, changedAt)...)...)
 }

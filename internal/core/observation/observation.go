@@ -37,6 +37,11 @@ type Record struct {
 	ContentAt time.Time
 	// Certificates are the last values of the key tls.crt, oldest first.
 	Certificates []Certificate
+	// Immutable is true while the source is immutable.
+	Immutable bool
+	// Reborn is true once an immutable source has been replaced under its name. A kubelet stops watching an immutable source, and
+	// serves its copy while any Pod of its node uses the name. KICK cannot see when the last such copy is gone.
+	Reborn bool
 }
 
 // Sight is a source as the API server returned it.
@@ -51,7 +56,8 @@ type Sight struct {
 	// Keys holds the digest of each value, nil if the source has too many keys.
 	Keys map[string][]byte
 	// Void is true for a Secret without keys. An empty ConfigMap is content like any other.
-	Void bool
+	Void      bool
+	Immutable bool
 	// CertificateEndsAt is the end of the certificate under tls.crt, zero for none.
 	CertificateEndsAt time.Time
 }
@@ -84,7 +90,16 @@ func Observe(record *Record, sight Sight, now time.Time) (Record, Result) {
 	if !next.Emptied() {
 		next.noteCertificate(sight.CertificateEndsAt)
 	}
+	next.Immutable = sight.Immutable
+	next.Reborn = record != nil && (record.Reborn || record.replacedImmutable(sight, next, result))
 	return next, result
+}
+
+// replacedImmutable reports whether an immutable source has got other content. The record may not know that the source was immutable:
+// an older release wrote it, or the source was sealed and replaced between two reads. An immutable successor then counts as a sign.
+func (r *Record) replacedImmutable(sight Sight, next Record, result Result) bool {
+	recreated := sight.CreatedAt.After(r.LastWrite) && next.ChangedAt.After(r.ChangedAt)
+	return r.Immutable && (result == Relevant || recreated) || sight.Immutable && recreated
 }
 
 func compare(record *Record, sight Sight, now time.Time) (Record, Result) {
@@ -135,18 +150,9 @@ func baseline(sight Sight) Record {
 		Fingerprint:     sight.Fingerprint,
 		KeyID:           sight.KeyID,
 		Encoding:        fingerprint.Encoding,
-		Keys:            Keys{}.observe(sight.Keys, sight.LastWrite.Truncate(Precision)),
+		Keys:            Keys{}.rebase(sight.Keys, sight.LastWrite.Truncate(Precision), true),
 		Pending:         true,
 	}
-}
-
-// Appeared reports whether changedAt marks the creation of the source, with no earlier content on record. A source that was
-// deleted and recreated with other content has changed, not appeared.
-func (r Record) Appeared(changedAt time.Time) bool {
-	if r.CreatedAt.IsZero() {
-		return changedAt.Equal(changedAt.Truncate(time.Second)) // Only first sights are dated in whole seconds.
-	}
-	return changedAt.Equal(r.CreatedAt)
 }
 
 // rebase records the content under the current key. The digests cannot be compared, so the server's dates decide: the source has changed
@@ -174,7 +180,7 @@ func rebase(record Record, sight Sight, now time.Time) Record {
 // changeTime dates a change of content.
 //
 // The API server dates most writes, in whole seconds. If now lies within that second, it is the more exact date. Otherwise the
-// change is dated to the end of the second. An earlier date would make a container that started in that second, but before the
+// change is dated to the end of the second. An earlier date would make a Pod that arrived in that second, but before the
 // change, count as fresh.
 //
 // The server does not date a write that only removes a key, a second write in one second, or a write that strips managedFields.

@@ -185,7 +185,7 @@ func TestASourceAppearsOnce(t *testing.T) {
 		"on record since before that was kept":     {former, true},
 		"changed on such a record":                 {changed, false},
 	} {
-		if got := tc.record.Appeared(tc.record.ChangedAt); got != tc.want {
+		if got := tc.record.Debut(tc.record.ChangedAt) != nil; got != tc.want {
 			t.Errorf("%s: it appeared %v, want %v", name, got, tc.want)
 		}
 	}

@@ -23,8 +23,6 @@ type Explanation struct {
 	// Leaving are the Pods that shut down and may run without a change. Awaited is true while they are expected to be gone soon.
 	Leaving []freshness.Pod
 	Awaited bool
-	// Undecided names the Pods in which a container may yet start on old files.
-	Undecided []string
 	// Gate holds the answer of each link, and Asked the input that the links saw.
 	Gate  []gate.Link
 	Asked gate.Input
@@ -46,9 +44,8 @@ func Explain(status v1alpha1.KickRequestStatus, facts Facts, settings Settings, 
 	}
 	evidence := m.facts.Evidence
 	explained.Evidence = freshness.Explain(m.facts.Changes, evidence)
-	explained.Leaving = freshness.Lingering(m.facts.Changes, evidence.Pods)
-	explained.Undecided = m.undecided(m.facts.Changes)
-	explained.Awaited = m.nextLook(explained.Leaving).After(now)
+	explained.Leaving = freshness.Lingering(m.facts.Changes, evidence)
+	explained.Awaited = m.lastToLeave(explained.Leaving) != nil
 	older := freshness.Changes{}
 	for _, line := range explained.Evidence {
 		if line.Proof == freshness.Unproven {

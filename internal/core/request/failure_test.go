@@ -208,7 +208,7 @@ func TestTheCureOfAFailedRestartIsNoFailure(t *testing.T) {
 	w.decide()
 	w.pass(600)
 	w.facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
-	w.pods = []freshness.Pod{{StartedAt: at(72)}}
+	w.startPods(72)
 	w.decide()
 	w.pass(60)
 	w.facts.Changes[db] = w.now
@@ -223,9 +223,8 @@ func TestTheCureOfAFailedRestartIsNoFailure(t *testing.T) {
 		"Succeeded/Succeeded")
 }
 
-// The kubelet starts the container of a failed restart again just after somebody has corrected the Secret. It needs half a minute to get
-// ready.
-func TestAContainerThatHasReadTheCureHasTheTimeToGetReady(t *testing.T) {
+// The Pod of a failed restart is replaced just after somebody has corrected the Secret. It needs half a minute to get ready.
+func TestAPodThatHasTheCureHasTheTimeToGetReady(t *testing.T) {
 	w := newWorld(t)
 	w.manage(false, quietly())
 	w.pass(10)
@@ -233,13 +232,13 @@ func TestAContainerThatHasReadTheCureHasTheTimeToGetReady(t *testing.T) {
 	w.decide()
 	w.pass(600)
 	w.facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
-	w.pods = []freshness.Pod{{StartedAt: at(72)}}
+	w.startPods(72)
 	w.decide()
 	w.facts.Changes[db] = w.now
 	w.pass(1)
 	w.decide()
 	w.pass(5)
-	w.pods = []freshness.Pod{{StartedAt: at(72), Containers: []freshness.Container{{Name: "app", StartedAt: at(675)}}}}
+	w.startPods(675)
 	w.decide()
 	w.pass(30)
 	w.facts.Evidence.Rollout = rollout.State{Complete: true}

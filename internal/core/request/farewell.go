@@ -2,7 +2,6 @@ package request
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,14 +16,14 @@ import (
 const (
 	// beyondGrace is how long KICK waits for a Pod after its grace period. The node of such a Pod usually does not answer.
 	beyondGrace = time.Minute
-	// shortestPause and longestPause bound the pause between two lists of terminating Pods. The pause doubles each time.
-	shortestPause, longestPause = time.Second, time.Minute
+	// secondLook is the pause after the first list of terminating Pods. Most are gone by then, and need no watch.
+	secondLook = time.Second
 	// briefShutdown is how long KICK relies on the status of a workload that counts its terminating Pods.
 	briefShutdown = 5 * time.Second
 )
 
-// finish ends a request once no terminating or starting Pod may lack the changes. The other Pods carry them already.
-func (m *machine) finish(phase v1alpha1.Phase, changes freshness.Changes, message string) Step {
+// finish ends a request once no terminating Pod may lack the changes. The other Pods carry them already.
+func (m *machine) finish(phase v1alpha1.Phase, changes freshness.Changes, ending ending) Step {
 	evidence := &m.facts.Evidence
 	switch {
 	case evidence.PodsRead && !evidence.PodsLate:
@@ -36,30 +35,23 @@ func (m *machine) finish(phase v1alpha1.Phase, changes freshness.Changes, messag
 	default:
 		return Step{Need: NeedPods}
 	}
-	lingering := freshness.Lingering(changes, evidence.Pods)
-	if again := m.nextLook(lingering); again.After(m.now) {
-		return m.seeOff(phase, fmt.Sprintf("old Pods that are still shutting down: %d", len(lingering)), again)
+	lingering := freshness.Lingering(changes, *evidence)
+	if last := m.lastToLeave(lingering); last != nil {
+		step := m.seeOff(phase, fmt.Sprintf("old Pods that are still shutting down: %d", len(lingering)), m.now.Add(secondLook))
+		if m.now.Sub(last.LeavesSince) > 2*secondLook { // The date of a deletion has whole seconds.
+			step.Departing, step.RecheckAt = last.Name, last.LeavesBy.Add(beyondGrace)
+		}
+		return step
 	}
-	if undecided := m.undecided(changes); len(undecided) > 0 {
-		return m.seeOff(phase, "waiting for containers that may start on old files, in Pod "+some(undecided), m.now.Add(longestPause))
+	reason := v1alpha1.ReasonAlreadyFresh
+	if phase == v1alpha1.PhaseSucceeded {
+		if reason = v1alpha1.ReasonSucceeded; !evidence.RevisionRead {
+			return Step{Need: NeedRevision} // for its name
+		}
 	}
-	message += except(lingering)
-	switch {
-	case phase == v1alpha1.PhaseNoLongerRequired:
-		return m.end(phase, v1alpha1.ReasonAlreadyFresh, message)
-	case !evidence.RevisionRead:
-		return Step{Need: NeedRevision} // for its name
-	default:
-		return m.end(phase, v1alpha1.ReasonSucceeded, message)
-	}
-}
-
-// undecided names the Pods that may yet start on old files. KICK does not wait for Pods on nodes that are down.
-func (m *machine) undecided(changes freshness.Changes) []string {
-	if m.facts.Stragglers.OnlyDown() {
-		return nil
-	}
-	return freshness.Undecided(changes, m.facts.Evidence)
+	step := m.end(phase, reason, m.sentence(ending, lingering))
+	step.Caveat = Caveat(m.facts.Reborn)
+	return step
 }
 
 // replacedAt is when the new Pods of a restart had taken over: now, if that is not on record.
@@ -70,7 +62,7 @@ func (m *machine) replacedAt() time.Time {
 	return m.now
 }
 
-// seeOff waits for Pods that shut down or start.
+// seeOff waits for Pods that shut down.
 func (m *machine) seeOff(phase v1alpha1.Phase, message string, again time.Time) Step {
 	var step Step
 	switch {
@@ -87,32 +79,12 @@ func (m *machine) seeOff(phase v1alpha1.Phase, message string, again time.Time) 
 	return step
 }
 
-// nextLook is when to list terminating Pods again. It is not later than now if none is worth waiting for.
-func (m *machine) nextLook(lingering []freshness.Pod) time.Time {
-	since, until := m.now, time.Time{}
-	for _, pod := range lingering {
-		if pod.LeavesSince.Before(since) {
-			since = pod.LeavesSince
-		}
-		if end := pod.LeavesBy.Add(beyondGrace); end.After(until) {
-			until = end
+// lastToLeave returns the terminating Pod with the most time left, nil if no Pod is worth waiting for.
+func (m *machine) lastToLeave(lingering []freshness.Pod) (last *freshness.Pod) {
+	for i := range lingering {
+		if pod := &lingering[i]; m.now.Before(pod.LeavesBy.Add(beyondGrace)) && (last == nil || pod.LeavesBy.After(last.LeavesBy)) {
+			last = pod
 		}
 	}
-	if again := m.now.Add(min(max(m.now.Sub(since), shortestPause), longestPause)); again.Before(until) {
-		return again
-	}
-	return until
-}
-
-// except names the Pods that may or may not still run.
-func except(lost []freshness.Pod) string {
-	if len(lost) == 0 {
-		return ""
-	}
-	names := make([]string, 0, len(lost))
-	for _, pod := range lost {
-		names = append(names, pod.Name)
-	}
-	return ", except for " + strings.Join(names, ", ") + ", whose time to shut down is over: its node does not confirm the end, " +
-		"so it may still run with the old content"
+	return last
 }

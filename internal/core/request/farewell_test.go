@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -17,7 +18,7 @@ import (
 func (w *world) replaceOne(started, grace float64) {
 	w.complete()
 	old := freshness.Pod{
-		Name: "web-1-x", Containers: []freshness.Container{{Name: "app", StartedAt: at(started)}},
+		Name: "web-1-x", CreatedAt: at(started), ArrivedAt: at(started),
 		LeavesSince: w.now, LeavesBy: w.now.Add(time.Duration(grace) * time.Second),
 	}
 	w.pods = append(w.pods, old)
@@ -36,16 +37,15 @@ func TestARestartHasNotSucceededWhileAnOldPodShutsDown(t *testing.T) {
 	if !strings.Contains(w.message(), "shutting down: 1") || !request.Restarting(&w.status) {
 		t.Errorf("says %q, and takes a place under the limits: %t", w.message(), request.Restarting(&w.status))
 	}
-	looks := 0
-	for ; w.now.Before(at(300)); looks++ {
-		if !step.RecheckAt.After(w.now) {
-			t.Fatalf("looks again at %s", step.RecheckAt)
+	for looks := 1; step.Departing == ""; looks++ {
+		if !step.RecheckAt.After(w.now) || looks > 3 {
+			t.Fatalf("look %d awaits no Pod, and is followed by one at %s", looks, step.RecheckAt)
 		}
 		w.now = step.RecheckAt
 		step = w.decide()
 	}
-	if looks > 11 {
-		t.Errorf("%d looks in five minutes", looks)
+	if step.Departing != "web-1-x" || step.RecheckAt.Before(at(366)) {
+		t.Errorf("awaits the end of Pod %q, and lists the Pods again at %s", step.Departing, step.RecheckAt)
 	}
 	w.pods = w.pods[:1]
 	w.steps = nil
@@ -72,7 +72,7 @@ func TestWhatIsSaidOfPodsThatShutDown(t *testing.T) {
 			func(w *world) { w.replaceOne(61, 30) }, "NoLongerRequired/AlreadyFresh", "every running Pod carries the latest change",
 		},
 		"an old one beside one that stays": {
-			func(w *world) { w.replaceOne(1, 30); w.pods[0].Containers[0].StartedAt = at(1) }, "Executing/Stamping", "",
+			func(w *world) { w.replaceOne(1, 30); w.pods[0].ArrivedAt = at(1) }, "Executing/Stamping", "",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -130,5 +130,20 @@ func TestAWorkloadYoungerThanItsChangesEndsWithoutAListOfPods(t *testing.T) {
 	w.facts.Evidence = freshness.Evidence{Rollout: rollout.State{Complete: true}, NoneOlder: w.facts.Changes.Latest()}
 	if step := request.Next(w.status, w.facts, settings, w.now); step.Status.Phase != v1alpha1.PhaseNoLongerRequired {
 		t.Errorf("phase %q, need %v", step.Status.Phase, step.Need)
+	}
+}
+
+func TestNothingIsClaimedOfASourceThatReplacedAnImmutableOne(t *testing.T) {
+	w := newWorld(t)
+	w.facts.Reborn = []deps.Source{db}
+	w.kick()
+	w.complete()
+	step := w.decide()
+	w.expect("Executing/Stamping", "Succeeded/Succeeded")
+	if said := w.message(); strings.Contains(said, "carries") || !strings.Contains(step.Caveat, "Secret db") || !strings.HasSuffix(said, step.Caveat) {
+		t.Errorf("says %q, and warns %q", said, step.Caveat)
+	}
+	if again := w.decide().Caveat; again != "" {
+		t.Errorf("warns again: %q", again)
 	}
 }

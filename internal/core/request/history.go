@@ -157,13 +157,18 @@ func (m *machine) result(before, after *v1alpha1.KickRequestStatus) string {
 		return v1alpha1.ReasonSucceeded
 	case rollout.Failed:
 		return v1alpha1.ReasonRolloutFailed
-	case before.Phase == v1alpha1.PhaseExecuting:
+	case before.Phase == v1alpha1.PhaseExecuting && !interrupts(before, after):
 		return v1alpha1.ReasonRolloutDeadlineExceeded
 	case after.Phase.Waiting():
 		return ""
 	default:
 		return v1alpha1.ResultSuperseded
 	}
+}
+
+// interrupts reports whether a step replaces the restart on record with one that a person asked for.
+func interrupts(before, after *v1alpha1.KickRequestStatus) bool {
+	return after.CurrentRollout != nil && after.CurrentRollout.Manual && after.CurrentRollout.Stamp != before.CurrentRollout.Stamp
 }
 
 // DefaultHistoryTTL is the default of --history-ttl.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
 // inFlight reports whether the request follows the rollout of its own stamp.
@@ -44,9 +45,31 @@ func (m *machine) watch() Step {
 	case rollout.Paused:
 		return m.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPaused,
 			"the restart is on the Pod template of a paused Deployment; it goes on when the Deployment is resumed")
+	case m.asked():
+		return m.interrupt()
 	default:
 		return m.rollOut()
 	}
+}
+
+// interrupt restarts for a person in the middle of KICK's own rollout. While the gate is closed, the request follows that rollout.
+func (m *machine) interrupt() Step {
+	switch {
+	case !m.facts.Evidence.RevisionRead:
+		return Step{Need: NeedRevision}
+	case m.facts.Evidence.Revision == nil || !m.wishOutlivesTemplate():
+		return m.rollOut()
+	}
+	trial := *m
+	trial.status = *m.status.DeepCopy()
+	held := trial.restart(freshness.JudgeTemplate(m.facts.Changes, m.facts.Evidence))
+	if held.Need != NeedNothing || held.Stamp != "" {
+		*m = trial
+		return held
+	}
+	step := m.rollOut()
+	step.RecheckAt = instant.Earliest(step.RecheckAt, held.RecheckAt)
+	return step
 }
 
 // begin dates the start of the rollout. That can be long after the decision: the stamp was refused or left to a successor, the
@@ -109,7 +132,7 @@ func (m *machine) watchManual() Step {
 		return m.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement,
 			"stamped, waiting for manual Pod replacement: the update strategy is OnDelete")
 	default:
-		return m.finish(v1alpha1.PhaseSucceeded, changes, "every Pod was replaced and carries the change")
+		return m.finish(v1alpha1.PhaseSucceeded, changes, replacedByHand)
 	}
 }
 

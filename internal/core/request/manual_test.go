@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -115,4 +116,36 @@ func TestARestartByHandEndsIfItsPolicyGoesBeforeTheStampIsWritten(t *testing.T) 
 	w.facts.Scope = policy.Scope{}
 	w.decide()
 	w.expect("Executing/Stamping", "NoLongerRequired/NotManaged")
+}
+
+func TestARestartByHandWaitsForNoRolloutThatWouldLeaveOlderPods(t *testing.T) {
+	for name, state := range map[string]rollout.State{
+		"a Pod hangs":               {Missing: 1, Progress: rollout.Progress{Replaced: 1}},
+		"a rollout hangs, half way": {Missing: 1, Progress: rollout.Progress{Replaced: 1, Remaining: 2}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := overriding(t)
+			w.facts.Evidence.Rollout, w.stragglers.MovedAt = state, w.now
+			w.pods = []freshness.Pod{{CreatedAt: at(61)}}
+			w.decide()
+			w.expect("Executing/Stamping")
+		})
+	}
+}
+
+func TestARestartByHandInterruptsKICKsOwnRolloutOnceItsGateIsOpen(t *testing.T) {
+	w := overriding(t)
+	w.kick()
+	w.decide()
+	w.pass(5)
+	w.ask("bob", false)
+	w.decide()
+	w.pass(5)
+	w.ask("alice", true)
+	w.kick()
+	w.decide()
+	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "Executing/Stamping", "Executing/RollingOut")
+	if history := w.status.History; len(history) != 2 || history[1].Result != v1alpha1.ResultSuperseded {
+		t.Errorf("history %+v", history)
+	}
 }

@@ -155,11 +155,11 @@ func (m *machine) settle(fresh v1alpha1.Phase) Step {
 	case fresh == v1alpha1.PhaseNoLongerRequired:
 		return m.settleFresh()
 	default:
-		return m.finish(fresh, m.facts.Changes, "the restart is complete and every Pod"+m.which()+" carries the change")
+		return m.finish(fresh, m.facts.Changes, restartComplete)
 	}
 }
 
 // settleFresh ends a request whose Pods have not needed a restart.
 func (m *machine) settleFresh() Step {
-	return m.finish(v1alpha1.PhaseNoLongerRequired, m.facts.Changes, "every running Pod"+m.which()+" carries the latest change")
+	return m.finish(v1alpha1.PhaseNoLongerRequired, m.facts.Changes, noRestartNeeded)
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
-// waitForRollout holds a change back while another rollout makes progress.
+// waitForRollout holds a change back while another rollout makes progress. A restart by hand does not wait: people ask for one when
+// Pods hang, and nothing but time tells a Pod that hangs from one that starts.
 func (m *machine) waitForRollout() Step {
 	if m.facts.Evidence.Rollout.Failed {
 		return m.overtakeOther()
@@ -15,13 +16,19 @@ func (m *machine) waitForRollout() Step {
 	switch pace := m.paceSince(m.otherSince); {
 	case pace.need != NeedNothing:
 		return Step{Need: pace.need}
-	case pace.stuck:
+	case pace.stuck, m.asked() && m.facts.Evidence.Revision != nil && m.wishOutlivesTemplate():
 		return m.overtakeOther()
 	case m.facts.Evidence.Rollout.Degraded() && m.facts.Evidence.Revision != nil:
 		return m.rescue(pace.again)
 	default:
 		return m.waitForOther(pace.again)
 	}
+}
+
+// wishOutlivesTemplate reports whether a person asked after the present template was written. Its rollout then leaves older Pods.
+func (m *machine) wishOutlivesTemplate() bool {
+	wish := freshness.Changes{manualSource(m.facts.Manual): m.facts.Manual.RequestedAt.Time}
+	return freshness.JudgeTemplate(wish, m.facts.Evidence).Outcome == freshness.Stale
 }
 
 // rescue does not wait for a workload whose Pods fail and lack a change. No rollout is going to replace them.
@@ -52,7 +59,7 @@ func (m *machine) overtakeOther() Step {
 		if !older {
 			return m.waitForOther(time.Time{})
 		}
-		// The containers have restarted and read the change. They get one deadline to become ready.
+		// The Pods were replaced, or have waited for the change. They get one deadline to become ready.
 		if deadline := m.facts.Changes.Latest().Add(m.facts.Scope.RolloutDeadline()); m.now.Before(deadline) {
 			return m.waitForOther(deadline)
 		}
@@ -72,21 +79,13 @@ func (m *machine) waitUnlessFresh(wait func() Step) Step {
 	}
 }
 
-// judgeStuck judges a stuck rollout and reports whether its template is older than a change. If KICK's own restart has failed,
-// containers that are down count too: the change may cure them.
+// judgeStuck judges a stuck rollout and reports whether its template is older than a change.
 func (m *machine) judgeStuck() (verdict freshness.Verdict, older bool) {
 	template := freshness.JudgeTemplate(m.facts.Changes, m.facts.Evidence)
 	if template.Outcome != freshness.Stale {
 		return template, false
 	}
-	verdict = freshness.Judge(template.Stale, m.facts.Evidence)
-	if verdict.Outcome != freshness.Fresh || !m.ownFailed() && !m.standing.unwritten() {
-		return verdict, true
-	}
-	if awaited := freshness.Awaited(template.Stale, m.facts.Evidence.Pods); len(awaited) > 0 {
-		return freshness.Verdict{Outcome: freshness.Stale, Stale: awaited}, true
-	}
-	return verdict, true
+	return freshness.Judge(template.Stale, m.facts.Evidence), true
 }
 
 // ownFailed reports whether the workload controller gave up on the last restart of this request.

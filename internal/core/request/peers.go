@@ -120,7 +120,7 @@ func (p *Peer) tryOf(change freshness.Changes) (found *try) {
 }
 
 // stillCrashes reports whether the peer is down since a restart for an earlier change of the source. It needs no other restart,
-// because its containers try the new content at each start.
+// because its Pods came after the change.
 func (p *Peer) stillCrashes(change freshness.Changes) bool {
 	status := &p.Request.Status
 	if status.Phase != v1alpha1.PhaseNoLongerRequired || p.Rollout.Complete || len(status.History) == 0 {

@@ -87,15 +87,24 @@ func (m *machine) lastStep(first func() (time.Time, Need)) (time.Time, Need) {
 	if !present.Beyond(countsOf(known)) {
 		return known.MadeAt.Time, NeedNothing
 	}
-	m.step(m.now, present)
-	return m.now, NeedNothing
+	at := m.progressedAt(known.MadeAt.Time)
+	m.step(at, present)
+	return at, NeedNothing
+}
+
+// progressedAt dates a step that was made after an instant and is not on record. A look may come long after the step.
+func (m *machine) progressedAt(after time.Time) time.Time {
+	if m.facts.ProgressedAt.IsZero() {
+		return m.now
+	}
+	return m.latest(after, m.facts.ProgressedAt)
 }
 
 // step records progress. A Pod that is lost or unready and then comes back is no progress. To save writes, progress that leaves the message
 // unchanged is recorded only after a quarter of the deadline.
 func (m *machine) step(at time.Time, present rollout.Progress) {
 	if known := m.status.Progress; known != nil {
-		if m.told() && at.Before(known.MadeAt.Add(m.facts.Scope.RolloutDeadline()/4)) {
+		if m.told() && m.now.Before(known.MadeAt.Add(m.facts.Scope.RolloutDeadline()/4)) {
 			return
 		}
 		present = present.Furthest(countsOf(known))
@@ -110,12 +119,13 @@ func countsOf(known *v1alpha1.Progress) rollout.Progress {
 	return rollout.Progress{Replaced: known.Replaced, Available: known.Available, Remaining: known.Remaining}
 }
 
-// ownSince estimates the last step of KICK's own restart. Any progress since the stamp is recent.
+// ownSince dates the last step of KICK's own restart.
 func (m *machine) ownSince() (time.Time, Need) {
+	began := m.latest(m.status.CurrentRollout.StartedAt.Time, m.facts.Evidence.Revision.CreatedAt)
 	if m.facts.Evidence.Rollout.Progress.Replaced > 0 {
-		return m.now, NeedNothing
+		return m.progressedAt(began), NeedNothing
 	}
-	return m.latest(m.status.CurrentRollout.StartedAt.Time, m.facts.Evidence.Revision.CreatedAt), NeedNothing
+	return began, NeedNothing
 }
 
 // otherSince estimates the last step of somebody else's rollout at first sight. That rollout may have been stuck for days.
@@ -143,19 +153,6 @@ func (m *machine) awaited() string {
 		said = append(said, obstacle)
 	}
 	return strings.Join(said, "; ")
-}
-
-// which limits the claim that every Pod carries a change, empty for no limit. An old Pod may still run on a node that does not
-// answer.
-func (m *machine) which() string {
-	var which string
-	if m.facts.Evidence.Rollout.Partial {
-		which = " above the partition"
-	}
-	if stragglers := m.facts.Stragglers; stragglers.OnlyDown() {
-		which += " except on nodes that are not ready (" + some(stragglers.Down) + ")"
-	}
-	return which
 }
 
 // maxNames is how many nodes or Pods a message names.

@@ -287,3 +287,17 @@ func TestARolloutThatStandsStillNamesWhatStandsInItsWay(t *testing.T) {
 		})
 	}
 }
+
+// The status hides the first half minute of a rollout. That time counts all the same.
+func TestTheDeadlineCountsFromTheLastStepAndNotFromTheFirstLook(t *testing.T) {
+	w := newWorld(t)
+	w.manage(false, v1alpha1.Restart{RolloutDeadline: &v1alpha1.Duration{Duration: time.Minute}, QuietPeriod: &v1alpha1.Duration{}})
+	w.kick()
+	w.facts.Evidence.Rollout.Progress, w.facts.ProgressedAt = rollout.Progress{Replaced: 1, Remaining: 1}, at(62)
+	for step := w.decide(); !w.status.Phase.Terminal(); step = w.decide() {
+		w.now = step.RecheckAt
+	}
+	if w.reason() != v1alpha1.ReasonRolloutDeadlineExceeded || !w.now.Equal(at(122)) {
+		t.Errorf("%s at %s, want a failure at %s", w.reason(), w.now, at(122))
+	}
+}

@@ -42,7 +42,7 @@ func (m *machine) recover() Step {
 	m.status.CompletedAt = nil
 	changes := m.facts.Changes
 	if m.standing != onTemplate {
-		return m.finish(v1alpha1.PhaseNoLongerRequired, changes, "every running Pod"+m.which()+" carries the latest change")
+		return m.finish(v1alpha1.PhaseNoLongerRequired, changes, noRestartNeeded)
 	}
-	return m.finish(v1alpha1.PhaseSucceeded, changes, "the restart is complete after all, and every Pod"+m.which()+" carries the change")
+	return m.finish(v1alpha1.PhaseSucceeded, changes, completeAfterAll)
 }

@@ -22,8 +22,8 @@ func failed(t *testing.T) *world {
 // leavingPod is a Pod from before the change that has just begun to shut down.
 func leavingPod(w *world) freshness.Pod {
 	return freshness.Pod{
-		Name: "old", StartedAt: at(1), LeavesBy: w.now.Add(time.Minute), LeavesSince: w.now,
-		Containers: []freshness.Container{{Name: "app", StartedAt: at(1)}},
+		Name: "old", LeavesBy: w.now.Add(time.Minute), LeavesSince: w.now,
+		CreatedAt: at(1), ArrivedAt: at(1),
 	}
 }
 

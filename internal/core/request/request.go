@@ -51,6 +51,8 @@ type Facts struct {
 	Live bool
 	// Writes are the last writes of others to the workload, where they are known.
 	Writes []rollout.Write
+	// ProgressedAt is when the counts of the rollout last got better, or later. It is zero if unknown.
+	ProgressedAt time.Time
 	// Room is supplied for NeedRoom.
 	Room    Room
 	Budgets Budgets
@@ -74,8 +76,10 @@ type Facts struct {
 type Observed struct {
 	// Changes are the recorded change times.
 	Changes freshness.Changes
-	// Appeared are the changes that created their source.
-	Appeared freshness.Changes
+	// Debuts holds what each change brought into being, nil for nothing.
+	Debuts map[deps.Source]*observation.Debut
+	// Reborn lists the sources that replaced an immutable source of the same name.
+	Reborn []deps.Source
 	// Returned are the changes that only brought back the content of an emptied Secret.
 	Returned map[deps.Source]*observation.Return
 	// Renewals are the certificates that each source has held.
@@ -165,6 +169,10 @@ type Step struct {
 	Claim gate.Claim
 	// Awaited are the canaries that the request waits for.
 	Awaited []canary.Peer
+	// Departing names the terminating Pod whose end calls for the next decision, empty for none.
+	Departing string
+	// Caveat is set when the request ends with a source that the kubelets may not have read again.
+	Caveat string
 }
 
 // Next decides the next step of a request. The resulting status and the same facts give the same status again, so a step may be
@@ -207,9 +215,9 @@ func newMachine(status v1alpha1.KickRequestStatus, facts Facts, settings Setting
 	return machine
 }
 
-// completeEvidence adds the facts about template and sources that the judgement of Pods needs.
+// completeEvidence adds the facts about sources that the judgement of Pods needs.
 func (f *Facts) completeEvidence() {
-	f.Evidence.Stamp, f.Evidence.Appeared, f.Evidence.Returned = f.Stamp, f.Appeared, f.Returned
+	f.Evidence.Debuts, f.Evidence.Returned = f.Debuts, f.Returned
 }
 
 // hasWaited reports whether a restart was held back beyond the quiet period. The workload may have taken over older Pods meanwhile,
@@ -221,7 +229,7 @@ func hasWaited(status *v1alpha1.KickRequestStatus) bool {
 	return status.Phase == v1alpha1.PhaseExecuting && status.CurrentRollout != nil && status.CurrentRollout.WaitedFor != ""
 }
 
-// Warranted reports whether a workload without a request has stale or undecided Pods.
+// Warranted reports whether a workload without a request has stale Pods.
 // The caller has to supply the need, if any, and ask again.
 func Warranted(facts Facts) (stale bool, need Need) {
 	if !facts.Scope.Managed() || !facts.Evidence.Rollout.Complete {
@@ -230,7 +238,7 @@ func Warranted(facts Facts) (stale bool, need Need) {
 	facts.completeEvidence()
 	facts.Evidence.Settled = true
 	verdict := judge(facts.Changes, facts.Evidence)
-	return verdict.Outcome == freshness.Stale || len(freshness.Undecided(facts.Changes, facts.Evidence)) > 0, needOf(verdict)
+	return verdict.Outcome == freshness.Stale, needOf(verdict)
 }
 
 // needOf returns the evidence that a verdict asks for.

@@ -73,7 +73,7 @@ func (w *world) manage(suspended bool, restart ...v1alpha1.Restart) {
 }
 
 func (w *world) startPods(seconds float64) {
-	w.pods = []freshness.Pod{{StartedAt: at(seconds), Containers: []freshness.Container{{Name: "app", StartedAt: at(seconds)}}}}
+	w.pods = []freshness.Pod{{CreatedAt: at(seconds), ArrivedAt: at(seconds)}}
 }
 
 func (w *world) readRevision() *rollout.Revision {
@@ -87,7 +87,7 @@ func (w *world) readRevision() *rollout.Revision {
 func (w *world) readPods() []freshness.Pod {
 	pods := slices.Clone(w.pods)
 	for i := range pods {
-		pods[i].References = w.references
+		pods[i].Fetches = w.references
 	}
 	return pods
 }

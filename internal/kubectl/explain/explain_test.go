@@ -51,8 +51,8 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 			CreatedAt: at(-3600), Rollout: rollout.State{Complete: true}, RevisionRead: true, PodsRead: true,
 			Revision: &rollout.Revision{Name: "web-1", CreatedAt: at(-1800)},
 			Pods: []freshness.Pod{
-				{Name: "web-1-a", References: in.References, StartedAt: at(-1790), Containers: []freshness.Container{{Name: "app", StartedAt: at(-1789)}}},
-				{Name: "web-1-b", References: in.References, StartedAt: at(30), Containers: []freshness.Container{{Name: "app", StartedAt: at(31)}}},
+				{Name: "web-1-a", Fetches: in.References, CreatedAt: at(-1790), ArrivedAt: at(-1790)},
+				{Name: "web-1-b", Fetches: in.References, CreatedAt: at(30), ArrivedAt: at(30)},
 			},
 		},
 	}
@@ -100,7 +100,7 @@ var situations = map[string]struct {
 	// says is what the text has to contain, beside what the golden file holds.
 	says string
 }{
-	"stale":           {situation(asked), explain.ActionRestart, "started before the change"},
+	"stale":           {situation(asked), explain.ActionRestart, "older than the change"},
 	"no-request":      {situation(), explain.ActionRestart, "Request:    none"},
 	"outside-windows": {situation(manage(nights()), asked), explain.ActionWait, "2026-08-07T02:00:00+02:00"},
 	"quiet":           {situation(manage(gentle()), asked), explain.ActionWait, "CLOSED   quiet period"},
@@ -118,16 +118,16 @@ var situations = map[string]struct {
 				},
 			},
 		}}
-	}), explain.ActionNothing, "Pod web-1-a, container app (env): started at 2026-08-06T11:30:11Z: started before the change"},
+	}), explain.ActionNothing, "Pod web-1-a came to its node at 2026-08-06T11:30:10Z, before the change"},
 	"shutting-down": {situation(func(in *explain.Input) {
 		in.Facts.Evidence.Pods[0].LeavesSince, in.Facts.Evidence.Pods[0].LeavesBy = at(590), at(620)
 	}, asked), explain.ActionWait, "old ones are still shutting down: web-1-a"},
 	"by-revision": {situation(func(in *explain.Input) {
 		in.Facts.Evidence.Revision.CreatedAt, in.Facts.Evidence.Pods = at(5), in.Facts.Evidence.Pods[1:]
 	}), explain.ActionNothing, "the revision"},
-	"old-files": {situation(func(in *explain.Input) {
-		in.Facts.Changes[config], in.Facts.Evidence.Pods = at(31), in.Facts.Evidence.Pods[1:]
-	}, asked), explain.ActionRestart, "maybe with the old files"},
+	"recreated-immutable": {situation(func(in *explain.Input) {
+		in.Facts.Reborn, in.Facts.Evidence.Pods = []deps.Source{db}, in.Facts.Evidence.Pods[1:]
+	}, asked), explain.ActionNothing, "Undecided: Pods may have old content of the Secret db"},
 	"not-managed": {situation(manage()), explain.ActionNothing, "none selects the workload"},
 	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), asked), explain.ActionWait, "a (suspended)"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {
@@ -161,7 +161,7 @@ var situations = map[string]struct {
 		stamp := at(-1801).Format(time.RFC3339Nano)
 		in.Facts.Stamp = stamp
 		in.Facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
-		in.Facts.Evidence.Pods = []freshness.Pod{{Name: "web-1-a", References: in.References, StartedAt: at(-1790)}}
+		in.Facts.Evidence.Pods = []freshness.Pod{{Name: "web-1-a", Fetches: in.References, CreatedAt: at(-1790), ArrivedAt: at(-1790)}}
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseFailed, Conditions: request.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
 			CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Covers: []v1alpha1.SourceChange{

@@ -171,43 +171,38 @@ func proofText(line freshness.Line) string {
 		return "carried: the revision that all Pods have is no older; it was made at " + stamp(line.Bound)
 	case freshness.ByPods:
 		if len(line.Readings) == 0 {
-			return "carried: no running container reads it"
+			return "carried: no Pod reads it"
 		}
-		return "carried: every container that reads it started no earlier"
+		return "carried: no Pod that reads it can have older content"
 	default:
 		if len(line.Readings) == 0 {
 			return "not proved: the Pods were not looked at"
 		}
-		if slices.ContainsFunc(line.Readings, func(r freshness.Reading) bool { return !r.Carries && !onOldFiles(line, r) }) {
-			return "not carried: a container that reads it started before the change"
-		}
-		return "not proved: a container that reads it started after the change, and may have read the old files"
+		return "not proved: a Pod is older than the change"
 	}
+}
+
+var grounds = map[freshness.Ground]string{
+	freshness.Older:       "before the change",
+	freshness.Younger:     "no earlier than the change",
+	freshness.Awaited:     "and could not start without this content",
+	freshness.Undisturbed: "with this content, and has run since before the content left",
 }
 
 func readingLines(line freshness.Line) []string {
 	var lines []string
 	for _, reading := range line.Readings {
-		says := "started before the change"
-		switch {
-		case reading.Carries:
-			says = "started no earlier than the change"
-		case onOldFiles(line, reading):
-			says = "started after the change, maybe with the old files"
+		did, at := "came to its node", reading.ArrivedAt
+		if line.Kind == v1alpha1.Manual {
+			did, at = "was created", reading.CreatedAt
 		}
-		text := fmt.Sprintf("Pod %s, container %s (%s): started at %s", reading.Pod, reading.Container, channel(reading.Channel),
-			reading.StartedAt.UTC().Format(time.RFC3339))
-		if !reading.Bound.Equal(reading.StartedAt) {
-			text += ", and its volume counts as of " + reading.Bound.UTC().Format(time.RFC3339)
+		text := fmt.Sprintf("Pod %s %s at %s, %s", reading.Pod, did, at.UTC().Format(time.RFC3339), grounds[reading.Ground])
+		if reading.Ground == freshness.Unplaced {
+			text = fmt.Sprintf("Pod %s has no node yet, so it has read nothing", reading.Pod)
 		}
-		lines = append(lines, text+": "+says)
+		lines = append(lines, text)
 	}
 	return lines
-}
-
-// onOldFiles reports whether a container started after a change but may still have read the old files.
-func onOldFiles(line freshness.Line, reading freshness.Reading) bool {
-	return !reading.Carries && !reading.StartedAt.Before(line.ChangedAt)
 }
 
 func verdictOf(in Input, explanation request.Explanation) Verdict {
@@ -221,23 +216,23 @@ func verdictOf(in Input, explanation request.Explanation) Verdict {
 	case len(explanation.Evidence) == 0:
 		return Verdict{Undecided, "no change of a source that counts is on record"}
 	case explanation.Older && !in.Facts.Evidence.Rollout.Complete:
-		return Verdict{Stale, "some container does not provably carry the last change of a source it reads, " +
+		return Verdict{Stale, "some Pod does not provably carry the last change of a source it reads, " +
 			"and the rollout is not complete"}
 	case explanation.Older && !explanation.Stale:
 		return Verdict{Stale, "Pods that the partition keeps on an older template run without the last change, " +
 			"and a restart does not reach them"}
 	case explanation.Older:
-		return Verdict{Stale, "some container does not provably carry the last change of a source it reads"}
+		return Verdict{Stale, "some Pod does not provably carry the last change of a source it reads"}
 	case len(explanation.Leaving) > 0:
 		return Verdict{Stale, leaving(explanation)}
-	case len(explanation.Undecided) > 0:
-		return Verdict{Undecided, "a container may yet start on old files, in Pod " + strings.Join(explanation.Undecided, ", ")}
+	case len(in.Facts.Reborn) > 0:
+		return Verdict{Undecided, request.Caveat(in.Facts.Reborn)}
 	case toRead(in) != "":
 		return Verdict{Undecided, "every change that KICK has read is carried, and " + toRead(in)}
-	case explanation.Asked.Stale: // A restart may follow although no running container is older.
-		return Verdict{Undecided, "no running container lacks a change, but one came after the template of a rollout that is not complete"}
+	case explanation.Asked.Stale: // A restart may follow although no Pod is older.
+		return Verdict{Undecided, "no Pod lacks a change, but one came after the template of a rollout that is not complete"}
 	default:
-		return Verdict{Fresh, "every running container carries the last change of each source it reads"}
+		return Verdict{Fresh, "every running Pod carries the last change of each source it reads"}
 	}
 }
 

@@ -111,7 +111,7 @@ spec:
                   requestedAt:
                     description: |-
                       requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-                      that started later need no restart. Set a later time to ask again.
+                      that were created later need no restart. Set a later time to ask again.
 
                       Example: 2026-08-06T08:20:00.000000Z
                     format: date-time
@@ -423,7 +423,7 @@ spec:
                           requestedAt:
                             description: |-
                               requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-                              that started later need no restart. Set a later time to ask again.
+                              that were created later need no restart. Set a later time to ask again.
 
                               Example: 2026-08-06T08:20:00.000000Z
                             format: date-time
@@ -622,7 +622,7 @@ spec:
                         requestedAt:
                           description: |-
                             requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-                            that started later need no restart. Set a later time to ask again.
+                            that were created later need no restart. Set a later time to ask again.
 
                             Example: 2026-08-06T08:20:00.000000Z
                           format: date-time

@@ -40,9 +40,15 @@
   - ""
   resources:
   - events
+  verbs:
+  - list
+- apiGroups:
+  - ""
+  resources:
   - pods
   verbs:
   - list
+  - watch
 - apiGroups:
   - apps
   resources:

@@ -1,0 +1,68 @@
+package freshness
+
+import (
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
+)
+
+// Runs holds what the kubelet reports of each container, by name. A late start never proves that a container has new content: the
+// kubelet may have fetched the content long before.
+type Runs map[string]Run
+
+// Run holds the starts of one container.
+type Run struct {
+	// First is the earliest start on record, zero for none.
+	First time.Time
+	// Present is the start of the run that the Pod lives on, zero if the container has yet to start, or to start again.
+	Present time.Time
+}
+
+func runsOf(pod *corev1.Pod, arrived time.Time) Runs {
+	var lag time.Duration // A kubelet that accepts a Pod before it arrives has a clock that is behind.
+	if accepted := pod.Status.StartTime; accepted != nil {
+		lag = max(0, arrived.Sub(accepted.Time))
+	}
+	runs := Runs{}
+	for i, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		var run Run
+		for _, ended := range []*corev1.ContainerStateTerminated{status.State.Terminated, status.LastTerminationState.Terminated} {
+			if ended != nil && !ended.StartedAt.IsZero() {
+				run.First = ended.StartedAt.Add(lag)
+			}
+		}
+		switch state := status.State; {
+		case state.Running != nil:
+			run.Present = state.Running.StartedAt.Add(lag)
+		case state.Terminated != nil && state.Terminated.ExitCode == 0 && i < len(pod.Status.InitContainerStatuses):
+			run.Present = state.Terminated.StartedAt.Add(lag) // The other containers use its output.
+		}
+		run.First = instant.Earliest(run.First, run.Present)
+		runs[status.Name] = run
+	}
+	return runs
+}
+
+// anyBefore reports whether one of the readers is known to have started before an instant.
+func (r Runs) anyBefore(readers []deps.Reader, at time.Time) bool {
+	return slices.ContainsFunc(readers, func(reader deps.Reader) bool {
+		first := r[reader.Container].First
+		return !first.IsZero() && first.Before(at)
+	})
+}
+
+// lastStart returns the latest start among the present runs of the readers. It returns false if a reader has no such run.
+func (r Runs) lastStart(readers []deps.Reader) (last time.Time, running bool) {
+	for _, reader := range readers {
+		present := r[reader.Container].Present
+		if present.IsZero() && reader.Container != "" { // A volume without a mount has no reader that could run.
+			return last, false
+		}
+		last = instant.Latest(last, present)
+	}
+	return last, true
+}

@@ -1,0 +1,108 @@
+//go:build cluster
+
+package integration
+
+import (
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	eventsv1 "k8s.io/api/events/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/report"
+	"github.com/kick-dev/kick/test/testbed"
+)
+
+// placed waits until a workload has a Pod on a node, and until that second is over.
+func placed(ctx SpecContext, workloads ...client.Object) {
+	GinkgoHelper()
+	for _, w := range workloads {
+		Eventually(func() []corev1.Pod { return podsOf(ctx, w) }).WithContext(ctx).
+			Should(ContainElement(HaveField("Status.StartTime", Not(BeNil()))))
+	}
+	nextSecond()
+}
+
+var _ = Describe("A Pod that has not started when its source changes", func() {
+	It("needs a restart only if it was on its node, and could have started on the former content", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "1")
+		early := deployment(namespace, "early", held, envFromSecret("db"))
+		awaiting := deployment(namespace, "awaiting", held, envOfKey("db", "late"))
+		gated := deployment(namespace, "gated", envFromSecret("db"))
+		gated.Spec.Template.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.com/quota"}}
+		create(ctx, everything(namespace), source, early, awaiting, gated)
+		placed(ctx, early, awaiting)
+		barrier(ctx, namespace)
+
+		change(ctx, source, func(s *corev1.Secret) { s.Data["late"] = []byte("2") })
+		barrier(ctx, namespace)
+		nextSecond()
+		change(ctx, &podsOf(ctx, gated)[0], func(pod *corev1.Pod) { pod.Spec.SchedulingGates = nil })
+		rolledOutByHand(ctx, early, awaiting, gated)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, awaiting, gated)
+		restarted(ctx, 0, awaiting, gated)
+		stampedAgain(ctx, early, "")
+	}, NodeTimeout(patience*2))
+})
+
+var _ = Describe("A restart by hand", func() {
+	It("replaces Pods that crash, hang or are not ready, long before the rollout deadline", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		var unwell []client.Object
+		for name, label := range map[string]string{"crashes": testbed.LabelFails, "hangs": testbed.LabelHold, "unready": testbed.LabelNeverReady} {
+			unwell = append(unwell, deployment(namespace, name, podLabel(label, "true")))
+		}
+		policy := everything(namespace)
+		policy.Spec.Restart.RolloutDeadline = &v1alpha1.Duration{Duration: 24 * time.Hour}
+		create(ctx, append(unwell, policy)...)
+		placed(ctx, unwell...)
+		stamps := map[string]string{}
+		for range 2 { // The second wish meets KICK's own rollout, whose Pods are no better.
+			shows(ctx, "restart", "deploy", "-n", namespace)
+			for _, w := range unwell {
+				stampedAgain(ctx, w, stamps[w.GetName()])
+				stamps[w.GetName()] = stampOf(ctx, w)
+			}
+			nextSecond()
+		}
+	}, NodeTimeout(patience*2))
+})
+
+var _ = Describe("An immutable source that is recreated", func() {
+	It("is restarted for, and the request, an event and wait claim nothing", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		source.Immutable = new(true)
+		adopted(ctx, namespace, source, w)
+		nextSecond()
+		Expect(k8s.Delete(ctx, source)).To(Succeed())
+		create(ctx, secret(namespace, "db", "2"))
+		const advice = "give the source a new name"
+		says(ctx, w, v1alpha1.PhaseSucceeded, advice)
+		Expect(shows(ctx, "wait", "deploy/web", "-n", namespace)).To(And(ContainSubstring(advice), Not(ContainSubstring("carry every"))))
+		Eventually(func(g Gomega) []eventsv1.Event {
+			var list eventsv1.EventList
+			g.Expect(k8s.List(ctx, &list, client.InNamespace(namespace))).To(Succeed())
+			return list.Items
+		}).WithContext(ctx).Should(ContainElement(And(HaveField("Reason", report.EventImmutableRecreated), HaveField("Type", "Warning"))))
+		restarted(ctx, 1, w)
+	}, NodeTimeout(patience*2))
+})
+
+var _ = Describe("The end of an old Pod", func() {
+	It("ends the restart by itself, long before the Pod's grace period does", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source, w := secret(namespace, "db", "1"), lingering(namespace, "web", 3600)
+		w.Spec.Template.Labels[testbed.LabelStopDelay] = "10s"
+		w.Spec.RevisionHistoryLimit = new(int32(0)) // The status of such a Deployment does not show the end.
+		adopted(ctx, namespace, source, w)
+		nextSecond()
+		rewrite(ctx, source, "2")
+		says(ctx, w, v1alpha1.PhaseExecuting, "shutting down")
+		reached(ctx, v1alpha1.PhaseSucceeded, w)
+	}, NodeTimeout(patience*2))
+})
