@@ -1,5 +1,11 @@
 package freshness
 
+import (
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
 // Finding is the result of judging the Pods, kept for the next judgement. It is valid until the workload changes. The status
 // of a workload changes whenever Pods are created, deleted or become ready.
 type Finding struct {
@@ -25,6 +31,9 @@ func (f Finding) lacked(changes Changes) Changes {
 	}
 	return lacked
 }
+
+// isNew reports whether a change came after the finding.
+func (f Finding) isNew(source deps.Source, at time.Time) bool { return at.After(f.Asked[source]) }
 
 // JudgePods judges the Pods and ignores the proofs of the template, because Pods of older templates may still run.
 func JudgePods(changes Changes, evidence Evidence) Verdict {

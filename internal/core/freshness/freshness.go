@@ -173,6 +173,8 @@ func judgePods(changes, open Changes, evidence Evidence) Verdict {
 		return Verdict{Outcome: NeedsPods} // Pods from before such a change may carry it.
 	case evidence.ranBefore(open):
 		return Verdict{Outcome: Stale, Stale: open}
+	case evidence.anyDebut(lacked.filter(evidence.Earlier.isNew)):
+		return Verdict{Outcome: NeedsPods} // A Pod that lacked an earlier change may have waited for this one.
 	case len(lacked) > 0:
 		return Verdict{Outcome: Stale, Stale: lacked, Recalled: true}
 	default:
@@ -208,9 +210,12 @@ func JudgeTemplate(changes Changes, evidence Evidence) Verdict {
 }
 
 // Lingering returns the terminating Pods that may lack one of the changes. Until they are gone, old credentials may still be in use.
+// No proof of the template holds for these Pods.
 func Lingering(changes Changes, evidence Evidence) []Pod {
 	return slices.DeleteFunc(slices.Clone(evidence.Pods), func(pod Pod) bool {
-		lacks := func(source deps.Source, at time.Time) bool { return pod.lacks(evidence.change(source, at)) }
+		lacks := func(source deps.Source, at time.Time) bool {
+			return pod.lacks(change{source: source, at: at, debut: evidence.Debuts[source], returned: evidence.Returned[source]})
+		}
 		return !pod.leaves() || len(changes.filter(lacks)) == 0
 	})
 }
@@ -223,6 +228,10 @@ func (e Evidence) ranBefore(changes Changes) bool {
 
 func (e Evidence) anyReturned(changes Changes) bool {
 	return len(changes.filter(func(source deps.Source, _ time.Time) bool { return e.Returned[source] != nil })) > 0
+}
+
+func (e Evidence) anyDebut(changes Changes) bool {
+	return len(changes.filter(func(source deps.Source, _ time.Time) bool { return e.Debuts[source] != nil })) > 0
 }
 
 // change is one change of a source, with the evidence that concerns it.

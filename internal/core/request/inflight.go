@@ -54,10 +54,12 @@ func (m *machine) watch() Step {
 
 // interrupt restarts for a person in the middle of KICK's own rollout. While the gate is closed, the request follows that rollout.
 func (m *machine) interrupt() Step {
-	switch {
+	switch urged, need := m.urged(); {
 	case !m.facts.Evidence.RevisionRead:
 		return Step{Need: NeedRevision}
-	case m.facts.Evidence.Revision == nil || !m.wishOutlivesTemplate():
+	case need != NeedNothing:
+		return Step{Need: need}
+	case !urged:
 		return m.rollOut()
 	}
 	trial := *m

@@ -13,10 +13,14 @@ func (m *machine) waitForRollout() Step {
 	if m.facts.Evidence.Rollout.Failed {
 		return m.overtakeOther()
 	}
-	switch pace := m.paceSince(m.otherSince); {
-	case pace.need != NeedNothing:
+	pace := m.paceSince(m.otherSince)
+	if pace.need != NeedNothing {
 		return Step{Need: pace.need}
-	case pace.stuck, m.asked() && m.facts.Evidence.Revision != nil && m.wishOutlivesTemplate():
+	}
+	switch urged, need := m.urged(); {
+	case need != NeedNothing:
+		return Step{Need: need}
+	case pace.stuck, urged:
 		return m.overtakeOther()
 	case m.facts.Evidence.Rollout.Degraded() && m.facts.Evidence.Revision != nil:
 		return m.rescue(pace.again)
@@ -25,10 +29,17 @@ func (m *machine) waitForRollout() Step {
 	}
 }
 
-// wishOutlivesTemplate reports whether a person asked after the present template was written. Its rollout then leaves older Pods.
-func (m *machine) wishOutlivesTemplate() bool {
+// urged reports whether the present rollout leaves Pods that are older than a person's wish.
+func (m *machine) urged() (bool, Need) {
+	if !m.facts.Scope.Managed() || !m.asked() || m.facts.Evidence.Revision == nil {
+		return false, NeedNothing
+	}
 	wish := freshness.Changes{manualSource(m.facts.Manual): m.facts.Manual.RequestedAt.Time}
-	return freshness.JudgeTemplate(wish, m.facts.Evidence).Outcome == freshness.Stale
+	verdict := freshness.JudgeTemplate(wish, m.facts.Evidence)
+	if verdict.Outcome == freshness.Stale {
+		verdict = freshness.JudgePods(wish, m.facts.Evidence)
+	}
+	return verdict.Outcome == freshness.Stale, needOf(verdict)
 }
 
 // rescue does not wait for a workload whose Pods fail and lack a change. No rollout is going to replace them.

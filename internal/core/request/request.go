@@ -200,7 +200,8 @@ func newMachine(status v1alpha1.KickRequestStatus, facts Facts, settings Setting
 	machine.standing = standingOf(status.CurrentRollout, &facts, now)
 	machine.addManual()
 	machine.takeBack()
-	if machine.standing == onTemplate && !machine.awaitsReplacement() {
+	unreplaced := machine.awaitsReplacement() || facts.Evidence.Rollout.Manual && status.Phase == v1alpha1.PhaseFailed
+	if machine.standing == onTemplate && !unreplaced {
 		machine.facts.Evidence.Carried = coverageOf(machine.status.CurrentRollout)
 	}
 	machine.facts.completeEvidence()
