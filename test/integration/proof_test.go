@@ -9,11 +9,29 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/test/testbed"
 )
+
+// unschedulable keeps Pods from getting a node.
+func unschedulable(template *corev1.PodTemplateSpec) {
+	template.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.com/quota"}}
+}
+
+// scheduled lets the unschedulable Pods of a workload go to their nodes, until the rollout is complete.
+func scheduled(ctx SpecContext, w client.Object) {
+	GinkgoHelper()
+	patch := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"schedulingGates":null}}`))
+	Eventually(func(g Gomega) {
+		for _, pod := range podsOf(ctx, w) {
+			g.Expect(k8s.Patch(ctx, &pod, patch)).To(Succeed())
+		}
+		g.Expect(complete(ctx, w)).To(BeTrue())
+	}).WithContext(ctx).Should(Succeed())
+}
 
 // placed waits until a workload has a Pod on a node, and until that second is over.
 func placed(ctx SpecContext, workloads ...client.Object) {
@@ -31,8 +49,7 @@ var _ = Describe("A Pod that has not started when its source changes", func() {
 		source := secret(namespace, "db", "1")
 		early := deployment(namespace, "early", held, envFromSecret("db"))
 		awaiting := deployment(namespace, "awaiting", held, envOfKey("db", "late"))
-		gated := deployment(namespace, "gated", envFromSecret("db"))
-		gated.Spec.Template.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.com/quota"}}
+		gated := deployment(namespace, "gated", envFromSecret("db"), unschedulable)
 		create(ctx, everything(namespace), source, early, awaiting, gated)
 		placed(ctx, early, awaiting)
 		barrier(ctx, namespace)
@@ -40,8 +57,9 @@ var _ = Describe("A Pod that has not started when its source changes", func() {
 		change(ctx, source, func(s *corev1.Secret) { s.Data["late"] = []byte("2") })
 		barrier(ctx, namespace)
 		nextSecond()
-		change(ctx, &podsOf(ctx, gated)[0], func(pod *corev1.Pod) { pod.Spec.SchedulingGates = nil })
-		rolledOutByHand(ctx, early, awaiting, gated)
+		scheduled(ctx, gated)
+		rolledOutByHand(ctx, awaiting)
+		unlabelled(ctx, testbed.LabelHold, early)
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, awaiting, gated)
 		restarted(ctx, 0, awaiting, gated)
 		stampedAgain(ctx, early, "")
