@@ -29,6 +29,8 @@ COUNTED := 2>&1 | awk '/^[[:alnum:]._~\/-]+$$/ { if (++n % 100 == 0) print n " p
 KICK ?= 1
 # CERT_MANAGER=0 leaves out cert-manager.
 CERT_MANAGER ?= 1
+# NODE=real gives `make up` a real node, which runs the image of a release in containers.
+NODE ?=
 # KUBERNETES=1.30 chooses the version of every control plane, and KUBERNETES_BIN a folder with its binaries
 # (test/testbed/README.md). The path must be absolute, because tests run in other folders.
 ifneq ($(KUBERNETES_BIN),)
@@ -84,6 +86,11 @@ PLATFORMS ?=
 .PHONY: release
 release: $(CYCLONEDX) bin/helm ## Build a release with its container image, into dist/ (VERSION=…, PLATFORMS=linux/amd64,…)
 	GOGC=400 go run ./hack/release -version '$(VERSION)' -platforms '$(PLATFORMS)' -helm bin/helm -cyclonedx $(CYCLONEDX) -out dist
+
+# The part of a release that a real node installs.
+.PHONY: bin/release
+bin/release: bin/helm
+	GOGC=400 go run ./hack/release -trial -version '$(VERSION)' -platforms linux/$$(go env GOARCH) -helm bin/helm -out $@
 
 # go build decides whether there is anything to do.
 .PHONY: bin/helm
@@ -158,7 +165,7 @@ test-side-by-side:
 	@$(MAKE) SIDE_BY_SIDE=1 --jobs=3 $(if $(filter output-sync,$(.FEATURES)),--output-sync) test-testbed test-versions test-faults
 
 .PHONY: test-all
-test-all: test test-long faults test-bench pictures newcomer fuzz soak-model soak ## Run every test, which takes hours
+test-all: test test-node test-long faults test-bench pictures newcomer fuzz soak-model soak ## Run every test, which takes hours
 
 # The packages that start goroutines. The pure ones would only be several times slower with the race detector.
 CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report|webhooks
@@ -198,6 +205,22 @@ test-integration: build bin/testbed ## Test the manager on a real control plane 
 test-long: build bin/testbed ## Run the long specs that test-integration leaves out (KICK_TEST_FULL=1: at full length)
 	bin/testbed build
 	$(GINKGO) --label-filter=long --json-report=long.json ./test/integration
+
+# These processes share one node, and mostly wait.
+test-node: PROCS = 10
+
+.PHONY: test-node
+test-node: check-node bin/release bin/node-app ## Test a release under a real kubelet, as root on Linux (FOCUS=…; writes bin/node.json)
+	bin/testbed build --real-node
+	$(GINKGO) --json-report=node.json ./test/node
+
+.PHONY: check-node
+check-node: bin/testbed ## Name what this machine lacks for a real node
+	@bin/testbed check-node --dir "$${TMPDIR:-/tmp}"
+
+.PHONY: bin/node-app
+bin/node-app:
+	go build -ldflags "-s -w" -o $@ ./test/node/app
 
 # How long each fuzz test runs.
 FUZZTIME ?= 60s
@@ -291,12 +314,23 @@ test-bench: build bin/testbed ## Run the benchmark on a small cluster and check 
 demo: ## Boot a control plane, install KICK, change a Secret, prove exactly one restart, stop
 	hack/demo.sh
 
+UP = bin/testbed up --dir .testbed $(if $(filter 0,$(CERT_MANAGER)),,--cert-manager)
+INSTALL = bin/testbed helm --dir .testbed -- upgrade --install --namespace kick-system --create-namespace --wait kick
+
 .PHONY: up
-up: build bin/testbed ## Start a control plane with KICK and leave it running (KICK=0, CERT_MANAGER=0: without it; KUBERNETES=1.30: that version)
-	bin/testbed up --dir .testbed $(if $(filter 0,$(CERT_MANAGER)),,--cert-manager) --image $(IMAGE)=$(abspath bin/manager)
+up: build bin/testbed ## Start a control plane with KICK and leave it running (KICK=0, CERT_MANAGER=0: without it; KUBERNETES=1.30; NODE=real)
+ifeq ($(NODE),real)
+	$(UP) --real-node
 ifneq ($(KICK),0)
-	bin/testbed helm --dir .testbed -- upgrade --install kick charts/kick \
-	  --namespace kick-system --create-namespace --wait
+	$(MAKE) bin/release
+	bin/testbed load --dir .testbed bin/release/kick-image_*_linux_*.tar
+	$(INSTALL) bin/release/kick-*.tgz
+endif
+else
+	$(UP) --image $(IMAGE)=$(abspath bin/manager)
+ifneq ($(KICK),0)
+	$(INSTALL) charts/kick
+endif
 endif
 	@echo "export KUBECONFIG=$(abspath .testbed/kubeconfig)"
 

@@ -28,6 +28,7 @@ func main() {
 	flag.StringVar(&r.chart, "chart", "charts/kick", "folder of the chart")
 	flag.StringVar(&r.commands, "commands", "cmd", "folder whose folders are the commands")
 	flag.StringVar(&r.out, "out", "dist", "output folder, which is emptied first")
+	flag.BoolVar(&r.trial, "trial", false, "build only the binaries, the images and the chart, which suffice to install KICK")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	err := r.run(ctx)
@@ -41,6 +42,7 @@ func main() {
 // release is one set of things to publish.
 type release struct {
 	began                            time.Time
+	trial                            bool
 	version, platforms               string
 	image                            name.Tag
 	helm, cyclonedx                  string
@@ -49,26 +51,33 @@ type release struct {
 	chartArchive, manifest, checksum string // names of files in out
 }
 
+// step is a part of the work. A trial takes only the steps that an installation needs.
+type step struct {
+	name    string
+	do      func(context.Context) error
+	inTrial bool
+}
+
 // run builds everything and checks it.
 func (r *release) run(ctx context.Context) error {
 	if err := r.plan(); err != nil {
 		return err
 	}
-	for _, step := range []struct {
-		name string
-		do   func(context.Context) error
-	}{
-		{"compare the version with the chart", r.checkTag},
-		{"build the binaries", r.buildBinaries},
-		{"write the SBOMs", r.describeBinaries},
-		{"assemble the images", r.assembleImages},
-		{"pack the plugin", r.packPlugins},
-		{"write the krew manifest", r.writeKrewManifest},
-		{"package the chart", r.packageChart},
-		{"render the chart", r.renderManifest},
-		{"write the checksums", r.writeChecksums},
-		{"check the release", r.check},
+	for _, step := range []step{
+		{"compare the version with the chart", r.checkTag, false},
+		{"build the binaries", r.buildBinaries, true},
+		{"write the SBOMs", r.describeBinaries, false},
+		{"assemble the images", r.assembleImages, true},
+		{"pack the plugin", r.packPlugins, false},
+		{"write the krew manifest", r.writeKrewManifest, false},
+		{"package the chart", r.packageChart, true},
+		{"render the chart", r.renderManifest, false},
+		{"write the checksums", r.writeChecksums, false},
+		{"check the release", r.check, false},
 	} {
+		if r.trial && !step.inTrial {
+			continue
+		}
 		r.progress("%s", step.name)
 		if err := step.do(ctx); err != nil {
 			return about(step.name, err)

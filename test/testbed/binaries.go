@@ -17,6 +17,8 @@ type Binaries struct {
 	CertManager       string
 	// CertManagerCRDs is the folder of cert-manager's CRD manifests.
 	CertManagerCRDs string
+	// Node is filled only by BuildRealNode.
+	Node NodeBinaries
 }
 
 // Satisfy reports whether the version of the control plane is the wanted one, such as

@@ -145,8 +145,10 @@ func (c *Component) awaitReady(ctx context.Context, p *process.Process) error {
 
 // launch is how to run a component, once its ports are known.
 type launch struct {
-	path  string
-	args  []string
+	path string
+	args []string
+	// env adds variables, or replaces them.
+	env   []string
 	ready func(context.Context) error
 }
 
@@ -180,7 +182,7 @@ func (t *Testbed) newComponent(name string, l launch) *Component {
 		spec: process.Spec{
 			Path: l.path,
 			Args: l.args,
-			Env:  []string{"HOME=" + t.options.Dir, "TMPDIR=" + os.TempDir(), "PATH=" + os.Getenv("PATH")},
+			Env:  append([]string{"HOME=" + t.options.Dir, "TMPDIR=" + os.TempDir(), "PATH=" + os.Getenv("PATH")}, l.env...),
 			Dir:  t.options.Dir,
 			Log:  filepath.Join(t.logDir(), name+".log"),
 		},

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
@@ -24,11 +26,7 @@ func (b *builder) install(ctx context.Context, r release) error {
 		return err
 	}
 	doing := fmt.Sprintf("installing %s from conda-forge with %s", r.version, filepath.Base(manager))
-	return b.fill(ctx, r.entry, doing, func(folder string) error {
-		ctx, cancel := context.WithTimeout(ctx, installTimeout)
-		defer cancel()
-		return r.install(ctx, manager, folder)
-	})
+	return b.fill(ctx, r.entry, doing, func(folder string) error { return r.install(ctx, manager, folder) })
 }
 
 func findPackageManager() (string, error) {
@@ -40,23 +38,38 @@ func findPackageManager() (string, error) {
 	return "", errors.New("neither micromamba nor mamba nor conda is installed")
 }
 
-// install puts the binaries of a release into a folder, and nothing else.
+// install puts the binaries of a release's control plane into a folder.
 func (r release) install(ctx context.Context, manager, folder string) error {
+	sums := map[string]sha256Sum{serverPackage: r.server, clientPackage: r.client}
+	if err := r.installPackages(ctx, manager, folder, sums, kubernetesCommands); err != nil {
+		return err
+	}
+	_, err := versionIn(ctx, folder)
+	return err
+}
+
+// installPackages puts some commands of the packages with these checksums into a folder, and nothing else.
+func (r release) installPackages(ctx context.Context, manager, folder string, sums map[string]sha256Sum, commands []string) error {
+	ctx, cancel := context.WithTimeout(ctx, installTimeout)
+	defer cancel()
 	environment := filepath.Join(folder, "environment")
 	// These binaries load none of the libraries that the packages depend on.
-	_, err := output(exec.CommandContext(ctx, manager, "create", "--yes", "--no-deps",
-		"--prefix", environment, "--override-channels", "--channel", "conda-forge",
-		r.specification(serverPackage), r.specification(clientPackage)))
+	arguments := []string{"create", "--yes", "--no-deps", "--prefix", environment, "--override-channels", "--channel", "conda-forge"}
+	names := slices.Sorted(maps.Keys(sums))
+	for _, name := range names {
+		arguments = append(arguments, r.specification(name))
+	}
+	_, err := output(exec.CommandContext(ctx, manager, arguments...))
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(
-		r.verify(environment, serverPackage, r.server),
-		r.verify(environment, clientPackage, r.client),
-	); err != nil {
+	for _, name := range names {
+		err = errors.Join(err, r.verify(environment, name, sums[name]))
+	}
+	if err != nil {
 		return err
 	}
-	for _, command := range kubernetesCommands {
+	for _, command := range commands {
 		if err := os.Rename(filepath.Join(environment, "bin", command), filepath.Join(folder, command)); err != nil {
 			return fmt.Errorf("take the binaries: %w", err)
 		}
@@ -64,14 +77,14 @@ func (r release) install(ctx context.Context, manager, folder string) error {
 	if err := os.RemoveAll(environment); err != nil {
 		return fmt.Errorf("clean up: %w", err)
 	}
-	_, err = versionIn(ctx, folder)
-	return err
+	return nil
 }
 
 // Names of packages of conda-forge.
 const (
 	serverPackage = "kubernetes-server"
 	clientPackage = "kubernetes-client"
+	nodePackage   = "kubernetes-node"
 )
 
 func (r release) specification(name string) string { return name + "=" + r.version + "=" + r.build }

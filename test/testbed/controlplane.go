@@ -53,9 +53,6 @@ func (t *Testbed) startAPIServer(ctx context.Context) error {
 	if err := os.WriteFile(policy, auditPolicy, 0o644); err != nil {
 		return fmt.Errorf("write audit policy: %w", err)
 	}
-	if err := os.WriteFile(t.egressFile(), []byte(t.egressConfiguration()), 0o644); err != nil {
-		return fmt.Errorf("write egress configuration: %w", err)
-	}
 	server, err := t.bootAPIServer(ctx, APIServer,
 		"--audit-policy-file="+policy,
 		"--audit-log-path="+t.auditLog(),
@@ -102,11 +99,9 @@ func (t *Testbed) egressFile() string { return filepath.Join(t.options.Dir, "egr
 
 func (t *Testbed) apiServerArguments(port int) []string {
 	c := t.credentials
-	return []string{
+	return append([]string{
 		"--etcd-servers=" + t.etcdURL,
-		"--bind-address=127.0.0.1",
 		"--secure-port=" + strconv.Itoa(port),
-		"--advertise-address=" + advertiseAddress,
 		"--tls-cert-file=" + c.serverCertFile(),
 		"--tls-private-key-file=" + c.serverKeyFile(),
 		"--client-ca-file=" + c.caFile(),
@@ -115,12 +110,28 @@ func (t *Testbed) apiServerArguments(port int) []string {
 		"--service-account-key-file=" + c.serviceAccountFile(),
 		"--service-account-signing-key-file=" + c.serviceAccountFile(),
 		"--service-cluster-ip-range=" + serviceRange,
-		"--authorization-mode=RBAC",
 		"--allow-privileged=true",
-		"--egress-selector-config-file=" + t.egressFile(),
 		"--profiling=false",
 		// Without this flag, open watches block a stop.
 		"--shutdown-watch-termination-grace-period=5s",
+	}, t.argumentsForNodes()...)
+}
+
+// argumentsForNodes tell the API server how it meets Nodes and Pods.
+func (t *Testbed) argumentsForNodes() []string {
+	if t.enclosed {
+		return []string{
+			"--bind-address=0.0.0.0",
+			"--advertise-address=" + bridgeAddress,
+			"--authorization-mode=Node,RBAC",
+			"--kubelet-preferred-address-types=InternalIP",
+		}
+	}
+	return []string{
+		"--bind-address=127.0.0.1",
+		"--advertise-address=" + advertiseAddress,
+		"--authorization-mode=RBAC",
+		"--egress-selector-config-file=" + t.egressFile(),
 	}
 }
 
@@ -136,6 +147,8 @@ func (t *Testbed) startControllerManager(ctx context.Context) error {
 				// real clusters.
 				"--use-service-account-credentials=true",
 				"--controllers=*",
+				// As root, the controller manager would create its default folder in /usr.
+				"--flex-volume-plugin-dir="+filepath.Join(t.options.Dir, "volume-plugins"),
 				// A busy machine is no lost Node.
 				"--node-monitor-grace-period=5m",
 				"--kube-api-qps=500",

@@ -23,6 +23,8 @@ const (
 	userKwok              = "kwok"
 	userKubelet           = "testbed-kubelet"
 	userCertManager       = "system:serviceaccount:cert-manager:cert-manager"
+	userNode              = "system:node:" + RealNodeName
+	userKubeProxy         = "system:kube-proxy"
 )
 
 const groupMasters = "system:masters"
@@ -35,6 +37,8 @@ var groupsOf = map[string][]string{
 	userKwok:              {groupMasters},
 	userKubelet:           {groupMasters},
 	userCertManager:       {groupMasters},
+	userNode:              {"system:nodes"},
+	userKubeProxy:         nil,
 }
 
 // credentials are the keys, certificates and tokens of one testbed.
@@ -66,7 +70,7 @@ func newCredentials(dir string) (*credentials, error) {
 
 // createCertificates creates the API server's certificate and the CA that signs it.
 func (c *credentials) createCertificates() error {
-	chain, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", []net.IP{net.ParseIP(kubernetesServiceIP)},
+	chain, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", []net.IP{net.ParseIP(kubernetesServiceIP), net.ParseIP(kubeletsServerAddress)},
 		[]string{"localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc"})
 	if err != nil {
 		return err

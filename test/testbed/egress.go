@@ -32,6 +32,9 @@ func (t *Testbed) listenForEgress(context.Context) error {
 	if t.socketDir, err = os.MkdirTemp("", "testbed-"); err != nil {
 		return fmt.Errorf("create folder for the egress socket: %w", err)
 	}
+	if err := os.WriteFile(t.egressFile(), []byte(t.egressConfiguration()), 0o644); err != nil {
+		return fmt.Errorf("write egress configuration: %w", err)
+	}
 	t.proxy, err = egress.Listen(t.egressSocket(), &t.resolver)
 	return err
 }

@@ -27,6 +27,8 @@ type Testbed struct {
 	spawner     *process.Spawner
 	ports       loopback.Ports
 	credentials *credentials
+	// enclosed is true for the testbed that runs beside a real node.
+	enclosed bool
 
 	mu         sync.Mutex
 	components map[string]*Component
@@ -60,8 +62,9 @@ func Start(ctx context.Context, options Options) (*Testbed, error) {
 }
 
 func (t *Testbed) start(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{
+	return inOrder(
 		t.claim,
+		t.prepare,
 		t.listenForEgress,
 		t.startEtcd,
 		t.startAPIServer,
@@ -73,12 +76,19 @@ func (t *Testbed) start(ctx context.Context) error {
 			t.startCertManager,
 		),
 		t.awaitCluster,
-	} {
-		if err := step(ctx); err != nil {
-			return err
+	)(ctx)
+}
+
+// inOrder makes one step of several, each of which needs the one before.
+func inOrder(steps ...func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for _, step := range steps {
+			if err := step(ctx); err != nil {
+				return err
+			}
 		}
+		return nil
 	}
-	return nil
 }
 
 // together makes one step of several that do not depend on each other. The first
@@ -100,13 +110,21 @@ func together(steps ...func(context.Context) error) func(context.Context) error 
 	}
 }
 
-// claim takes the folder, empties it and creates credentials.
+// claim takes the folder.
 func (t *Testbed) claim(context.Context) error {
 	var err error
 	if t.lock, err = own(t.options.Dir); err != nil {
 		return err
 	}
 	t.spawner = process.NewSpawner(t.lock)
+	if err := os.RemoveAll(nodeDir(t.options.Dir)); err != nil {
+		return fmt.Errorf("remove former state: %w", err)
+	}
+	return nil
+}
+
+// prepare empties the folder and creates credentials.
+func (t *Testbed) prepare(context.Context) (err error) {
 	for _, state := range []string{"etcd", "pods", "pki", "helm", "logs/audit.log"} {
 		if err := os.RemoveAll(filepath.Join(t.options.Dir, state)); err != nil {
 			return fmt.Errorf("remove former state: %w", err)

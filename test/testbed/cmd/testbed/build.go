@@ -4,21 +4,31 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/kick-dev/kick/test/testbed"
 )
 
 func build(ctx context.Context, arguments []string) error {
-	var kubernetes, cache string
+	var s settings
 	flags := flag.NewFlagSet("build", flag.ContinueOnError)
-	addKubernetes(flags, &kubernetes)
-	addCache(flags, &cache)
+	addKubernetes(flags, &s.kubernetes)
+	addCache(flags, &s.cache)
+	addRealNode(flags, &s.realNode)
 	if err := parse(flags, arguments); err != nil {
 		return err
 	}
-	_, err := testbed.Build(ctx, testbed.BuildOptions{Kubernetes: kubernetes, Cache: cache, Out: os.Stdout})
+	_, err := s.build(ctx, os.Stdout)
 	return err
+}
+
+func (s *settings) build(ctx context.Context, progress io.Writer) (testbed.Binaries, error) {
+	options := testbed.BuildOptions{Kubernetes: s.kubernetes, Cache: s.cache, Out: progress}
+	if s.realNode {
+		return testbed.BuildRealNode(ctx, options)
+	}
+	return testbed.Build(ctx, options)
 }
 
 // versions lists the values of the flag --kubernetes.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -17,6 +18,7 @@ type settings struct {
 	cache       string
 	nodes       int
 	certManager bool
+	realNode    bool
 	images      imageFlags
 }
 
@@ -28,9 +30,13 @@ func parseSettings(name string, arguments []string) (*settings, error) {
 	addCache(flags, &s.cache)
 	flags.IntVar(&s.nodes, "nodes", 3, "number of Nodes")
 	flags.BoolVar(&s.certManager, "cert-manager", false, "also run cert-manager")
+	addRealNode(flags, &s.realNode)
 	flags.Var(s.images, "image", "`repository[:tag]=path` of an image whose Pods run as processes; may be repeated")
 	if err := parse(flags, arguments); err != nil {
 		return nil, err
+	}
+	if s.realNode && len(s.images) > 0 {
+		return nil, errors.New("a real node runs containers: give it images with load, not with --image")
 	}
 	var err error
 	s.dir, err = filepath.Abs(s.dir)
@@ -45,6 +51,7 @@ func (s *settings) arguments() []string {
 		"--cache=" + s.cache,
 		fmt.Sprintf("--nodes=%d", s.nodes),
 		fmt.Sprintf("--cert-manager=%t", s.certManager),
+		fmt.Sprintf("--real-node=%t", s.realNode),
 	}
 	for repository, path := range s.images {
 		all = append(all, fmt.Sprintf("--image=%s=%s", repository, path))
@@ -77,6 +84,10 @@ func addDir(flags *flag.FlagSet, dir *string) {
 func addKubernetes(flags *flag.FlagSet, version *string) {
 	flags.StringVar(version, "kubernetes", os.Getenv(testbed.VersionVariable),
 		"`version` of Kubernetes, such as 1.30 (default: that of the variable KUBERNETES, or what is ready soonest)")
+}
+
+func addRealNode(flags *flag.FlagSet, wanted *bool) {
+	flags.BoolVar(wanted, "real-node", false, "have one Node with a real kubelet and containers, which needs root on Linux")
 }
 
 func addCache(flags *flag.FlagSet, cache *string) {

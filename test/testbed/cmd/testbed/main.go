@@ -11,17 +11,21 @@ import (
 	"os/exec"
 	"os/signal"
 	"syscall"
+
+	"github.com/kick-dev/kick/test/testbed"
 )
 
 const usage = `usage: testbed COMMAND [flags]
 
-  build    get or build the components that are not up to date
-  versions list the versions of Kubernetes that there are, and where they come from
-  up       start a testbed and return when it is ready
-  down     stop it and wait until every process of it is gone
-  status   show what runs
-  kubectl  run kubectl against it: testbed kubectl -- get pods
-  helm     run helm against it: testbed helm -- list
+  build      get or build the components that are not up to date
+  versions   list the versions of Kubernetes that there are, and where they come from
+  up         start a testbed and return when it is ready
+  down       stop it and wait until every process of it is gone
+  status     show what runs
+  kubectl    run kubectl against it: testbed kubectl -- get pods
+  helm       run helm against it: testbed helm -- list
+  check-node name what this machine lacks for a real node
+  load       give a real node the archive of an image: testbed load image.tar
 
 Each command explains its flags with -h.
 `
@@ -29,17 +33,20 @@ Each command explains its flags with -h.
 // commands maps each command to its function. "supervise" is not for users: it
 // is the process that "up" leaves behind.
 var commands = map[string]func(context.Context, []string) error{
-	"build":     build,
-	"versions":  versions,
-	"up":        up,
-	"supervise": supervise,
-	"down":      down,
-	"status":    status,
-	"kubectl":   kubectl,
-	"helm":      helm,
+	"build":      build,
+	"versions":   versions,
+	"up":         up,
+	"supervise":  supervise,
+	"down":       down,
+	"status":     status,
+	"kubectl":    kubectl,
+	"helm":       helm,
+	"check-node": checkNode,
+	"load":       load,
 }
 
 func main() {
+	testbed.PlayRole()
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
 		fmt.Fprint(os.Stderr, usage)
 		os.Exit(2)

@@ -13,8 +13,10 @@ import (
 
 // state describes a running testbed. The supervisor writes it for the other commands.
 type state struct {
-	Server     string
-	Binaries   testbed.Binaries
+	Server   string
+	Binaries testbed.Binaries
+	RealNode bool
+	// Components is empty for a real node, whose processes have ids of their own namespace.
 	Components map[string]int
 }
 
@@ -22,19 +24,15 @@ func stateFile(dir string) string { return filepath.Join(dir, "testbed.json") }
 
 func kubeconfig(dir string) string { return client.Kubeconfig(dir) }
 
-func writeState(t *testbed.Testbed, binaries testbed.Binaries) error {
-	s := state{Server: t.RESTConfig().Host, Binaries: binaries, Components: map[string]int{}}
-	for _, component := range t.Components() {
-		s.Components[component.Name()] = component.PID()
-	}
+func (s state) write(dir string) error {
 	content, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return fmt.Errorf("write state: %w", err)
 	}
-	if err := os.WriteFile(stateFile(t.Dir()), content, 0o644); err != nil {
+	if err := os.WriteFile(stateFile(dir), content, 0o644); err != nil {
 		return fmt.Errorf("write state: %w", err)
 	}
-	return writeEnvironment(t.Dir(), binaries)
+	return writeEnvironment(dir, s.Binaries)
 }
 
 // writeEnvironment writes a file of variables that both a shell and make read.

@@ -48,11 +48,30 @@ func supervise(ctx context.Context, arguments []string) error {
 	return t.Stop(context.WithoutCancel(ctx))
 }
 
-func startTestbed(ctx context.Context, s *settings, progress io.Writer) (*testbed.Testbed, error) {
-	binaries, err := testbed.Build(ctx, testbed.BuildOptions{Kubernetes: s.kubernetes, Cache: s.cache})
+// stoppable is a testbed with either kind of Node.
+type stoppable interface{ Stop(context.Context) error }
+
+func startTestbed(ctx context.Context, s *settings, progress io.Writer) (stoppable, error) {
+	binaries, err := s.build(ctx, io.Discard)
 	if err != nil {
 		return nil, err
 	}
+	start := startPlayedNodes
+	if s.realNode {
+		start = startRealNode
+	}
+	t, running, err := start(ctx, s, binaries, progress)
+	if err != nil {
+		return nil, err
+	}
+	if err := running.write(s.dir); err != nil {
+		_ = t.Stop(context.WithoutCancel(ctx))
+		return nil, err
+	}
+	return t, nil
+}
+
+func startPlayedNodes(ctx context.Context, s *settings, binaries testbed.Binaries, progress io.Writer) (stoppable, state, error) {
 	t, err := testbed.Start(ctx, testbed.Options{
 		Dir:         s.dir,
 		Binaries:    binaries,
@@ -62,13 +81,13 @@ func startTestbed(ctx context.Context, s *settings, progress io.Writer) (*testbe
 		Out:         progress,
 	})
 	if err != nil {
-		return nil, err
+		return nil, state{}, err
 	}
-	if err := writeState(t, binaries); err != nil {
-		_ = t.Stop(context.WithoutCancel(ctx))
-		return nil, err
+	running := state{Server: t.RESTConfig().Host, Binaries: binaries, Components: map[string]int{}}
+	for _, component := range t.Components() {
+		running.Components[component.Name()] = component.PID()
 	}
-	return t, nil
+	return t, running, nil
 }
 
 func supervisorLog(dir string) (*os.File, error) {

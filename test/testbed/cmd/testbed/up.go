@@ -26,7 +26,12 @@ func up(ctx context.Context, arguments []string) error {
 	if running {
 		return useRunning(ctx, s)
 	}
-	binaries, err := testbed.Build(ctx, testbed.BuildOptions{Kubernetes: s.kubernetes, Cache: s.cache, Out: os.Stdout})
+	if s.realNode {
+		if err := testbed.CheckRealNode(s.dir); err != nil {
+			return err
+		}
+	}
+	binaries, err := s.build(ctx, os.Stdout)
 	if err != nil {
 		return err
 	}
@@ -47,6 +52,9 @@ func useRunning(ctx context.Context, s *settings) error {
 	if !running.Binaries.Satisfy(s.kubernetes) {
 		return fmt.Errorf("a testbed of Kubernetes %s runs in %s, stop it with down to have %s",
 			running.Binaries.Kubernetes, s.dir, s.kubernetes)
+	}
+	if running.RealNode != s.realNode {
+		return fmt.Errorf("a testbed with another kind of Node runs in %s, stop it with down", s.dir)
 	}
 	fmt.Printf("a healthy testbed of Kubernetes %s runs in %s already\n", running.Binaries.Kubernetes, s.dir)
 	return nil

@@ -1,0 +1,14 @@
+//go:build !linux
+
+package enclosure
+
+import "errors"
+
+type cgroup struct{}
+
+// Missing names what this machine lacks for an enclosure in a folder.
+func Missing(string) []string { return []string{"Linux"} }
+
+func keep(orders) error { return errors.ErrUnsupported }
+
+func runInit(orders) error { return errors.ErrUnsupported }

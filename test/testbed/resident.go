@@ -1,0 +1,99 @@
+package testbed
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/kick-dev/kick/test/internal/kubeconfig"
+	"github.com/kick-dev/kick/test/internal/process"
+	"github.com/kick-dev/kick/test/testbed/internal/enclosure"
+)
+
+// residentRole is the name under which the executable runs the testbed inside the enclosure.
+const residentRole = "testbed-resident"
+
+// The files that the resident inherits.
+const (
+	serverFile = iota
+	registryFile
+	ownersLockFile
+	inheritedFiles
+)
+
+// PlayRole does not return if this process is a part of a real node. A real node starts its owner's executable under other names.
+func PlayRole() {
+	enclosure.PlayRole()
+	play := map[string]func() error{residentRole: reside, holdingRole: runHoldingRuntime}[filepath.Base(os.Args[0])]
+	if play != nil {
+		fmt.Fprintln(os.Stderr, play())
+		os.Exit(1)
+	}
+}
+
+// reside runs the control plane and the node. It returns only if they fail, because the end of the enclosure kills it.
+func reside() error {
+	var options RealNodeOptions
+	files := enclosure.Inherited(inheritedFiles)
+	server, serverErr := net.FileListener(files[serverFile])
+	registry, registryErr := net.FileListener(files[registryFile])
+	if err := errors.Join(serverErr, registryErr, json.Unmarshal([]byte(os.Args[1]), &options)); err != nil {
+		return fmt.Errorf("take over from the owner: %w", err)
+	}
+	t := &Testbed{
+		options:    Options{Dir: options.Dir, Binaries: options.Binaries, CertManager: options.CertManager, Nodes: 1, Out: os.Stdout},
+		components: map[string]*Component{},
+		spawner:    process.NewSpawner(),
+		enclosed:   true,
+	}
+	if err := t.startEnclosed(context.Background()); err != nil {
+		return err
+	}
+	if err := t.publish(server.Addr(), registry.Addr()); err != nil {
+		return fmt.Errorf("publish the node's address: %w", err)
+	}
+	failed := make(chan error)
+	go func() { failed <- forward(server, strings.TrimPrefix(t.server, "https://")) }()
+	go func() { failed <- forward(registry, NodeRegistry) }()
+	return <-failed
+}
+
+func (t *Testbed) startEnclosed(ctx context.Context) error {
+	return inOrder(
+		t.prepare,
+		t.createNetwork,
+		t.configureNode,
+		together(
+			inOrder(t.startEtcd, t.startAPIServer),
+			inOrder(t.startRegistry, t.startContainerd),
+		),
+		together(
+			t.startControllerManager,
+			t.startScheduler,
+			t.startRealKubelet,
+			t.startKubeProxy,
+			t.createHoldingRuntimeClass,
+			t.startCertManager,
+		),
+		t.awaitCluster,
+	)(ctx)
+}
+
+// publish points the administrator's kubeconfig at the machine's side of the API server, and tells the owner that the node is ready.
+func (t *Testbed) publish(server, registry net.Addr) error {
+	access := t.RESTConfig()
+	access.Host = "https://" + server.String()
+	if err := kubeconfig.Write(t.Kubeconfig(), "", access); err != nil {
+		return err
+	}
+	address, err := json.Marshal(nodeAddress{Binaries: t.options.Binaries, Registry: registry.String()})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(addressFile(t.options.Dir), address, 0o644)
+}
