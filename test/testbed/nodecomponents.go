@@ -25,7 +25,7 @@ const (
 	KubeProxy  = "kube-proxy"
 )
 
-//go:embed node/*
+//go:embed node
 var nodeConfiguration embed.FS
 
 func (t *Testbed) nodeFile(name string) string { return filepath.Join(nodeDir(t.options.Dir), name) }
@@ -42,11 +42,14 @@ func (t *Testbed) configureNode(context.Context) error {
 		"@pods@", bridgeRange,
 		"@services@", serviceRange,
 	)
-	names, err := fs.Glob(nodeConfiguration, "node/*")
-	for _, name := range names {
-		content, readErr := nodeConfiguration.ReadFile(name)
-		err = errors.Join(err, readErr, os.WriteFile(t.nodeFile(filepath.Base(name)), []byte(terms.Replace(string(content))), 0o644))
-	}
+	err := fs.WalkDir(nodeConfiguration, "node", func(name string, entry fs.DirEntry, err error) error {
+		target := t.nodeFile(strings.TrimPrefix(name, "node"))
+		if err != nil || entry.IsDir() {
+			return errors.Join(err, os.MkdirAll(target, 0o755))
+		}
+		content, err := nodeConfiguration.ReadFile(name)
+		return errors.Join(err, os.WriteFile(target, []byte(terms.Replace(string(content))), 0o644))
+	})
 	if err := errors.Join(err, t.installHoldingRuntime()); err != nil {
 		return fmt.Errorf("configure the node: %w", err)
 	}
