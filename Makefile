@@ -212,6 +212,7 @@ test-node: PROCS = 10
 .PHONY: test-node
 test-node: check-node bin/release bin/node-app ## Test a release under a real kubelet, as root on Linux (FOCUS=…; writes bin/node.json)
 	bin/testbed build --real-node
+	go test $(WITH_CLUSTER) -count=1 ./test/testbed/internal/enclosure
 	$(GINKGO) --json-report=node.json ./test/node
 
 .PHONY: check-node

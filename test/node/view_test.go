@@ -126,9 +126,11 @@ func (v view) awaitRequest(w client.Object, matcher OmegaMatcher) (status *v1alp
 	return status
 }
 
-func haveReason(reason string) OmegaMatcher { return HaveField("Ready().Reason", reason) }
+func haveReason(reason string) OmegaMatcher {
+	return WithTransform((*v1alpha1.KickRequestStatus).Ready, HaveField("Reason", reason))
+}
 
-func haveEnded() OmegaMatcher { return HaveField("Phase.Terminal()", true) }
+func haveEnded() OmegaMatcher { return HaveField("Phase", Satisfy(v1alpha1.Phase.Terminal)) }
 
 // beDecided matches a request that waits for more than KICK's first look and the quiet period, or for nothing.
 func beDecided() OmegaMatcher {

@@ -5,6 +5,8 @@
 // restarts that a kubelet would give them. Admission webhooks are called
 // through their Services, and cert-manager's controllers may run beside it.
 //
+// StartRealNode starts the same control plane with a real kubelet and containers instead, and needs root.
+//
 // A testbed belongs to the process that starts it: nothing of it is left when
 // that process ends, in whatever way. Several may run side by side.
 package testbed

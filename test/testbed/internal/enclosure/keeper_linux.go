@@ -28,7 +28,7 @@ func keep(o orders) (err error) {
 		return err
 	}
 	removeAbandoned(hierarchies)
-	defer func() { err = errors.Join(err, removeCgroups(o.Cgroups), os.RemoveAll(disk(o.Dir, "/var/lib"))) }()
+	defer func() { err = errors.Join(err, os.RemoveAll(disk(o.Dir, "/var/lib")), removeCgroups(o.Cgroups)) }()
 	if o.Cgroups, err = createCgroups(hierarchies); err != nil {
 		return err
 	}
