@@ -70,7 +70,8 @@ func newCredentials(dir string) (*credentials, error) {
 
 // createCertificates creates the API server's certificate and the CA that signs it.
 func (c *credentials) createCertificates() error {
-	chain, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", []net.IP{net.ParseIP(kubernetesServiceIP), net.ParseIP(kubeletsServerAddress)},
+	addresses := []net.IP{net.ParseIP(kubernetesServiceIP), net.ParseIP(kubeletsServerAddress)}
+	chain, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", addresses,
 		[]string{"localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc"})
 	if err != nil {
 		return err

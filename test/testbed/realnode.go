@@ -88,7 +88,10 @@ func AttachRealNode(dir string) (*RealNode, error) {
 		return nil, errors.Join(fmt.Errorf("no testbed runs in %s", dir), err)
 	}
 	n := &RealNode{dir: dir}
-	return n, n.readAddress()
+	if err := n.readAddress(); err != nil {
+		return nil, err
+	}
+	return n, nil
 }
 
 // enclose starts the resident. A socket stays in the network in which it was made, so these two lead from the machine inside.

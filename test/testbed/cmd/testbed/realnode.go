@@ -42,7 +42,8 @@ func load(ctx context.Context, arguments []string) error {
 }
 
 func startRealNode(ctx context.Context, s *settings, binaries testbed.Binaries, progress io.Writer) (stoppable, state, error) {
-	node, err := testbed.StartRealNode(ctx, testbed.RealNodeOptions{Dir: s.dir, Binaries: binaries, CertManager: s.certManager, Out: progress})
+	options := testbed.RealNodeOptions{Dir: s.dir, Binaries: binaries, CertManager: s.certManager, Out: progress}
+	node, err := testbed.StartRealNode(ctx, options)
 	if err != nil {
 		return nil, state{}, err
 	}

@@ -61,8 +61,8 @@ func mountProc(orders) error {
 		}
 	}
 	for setting, value := range kubeletSettings {
-		file := filepath.Join("/run", strings.ReplaceAll(setting, "/", "."))
-		err := errors.Join(os.WriteFile(file, []byte(value), 0o644), bind(file, filepath.Join("/proc/sys", setting)))
+		file := "/run/" + strings.ReplaceAll(setting, "/", ".")
+		err := errors.Join(os.WriteFile(file, []byte(value), 0o644), bind(file, "/proc/sys/"+setting))
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
