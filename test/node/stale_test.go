@@ -121,7 +121,7 @@ var _ = Describe("A container that starts after a change, but with the old value
 
 		cutOff(ctx, func() {
 			s.rewrite(source, "new")
-			s.awaitRequest(web, haveReason(v1alpha1.ReasonOutsideSchedule))
+			s.awaitRequest(web, haveReason(v1alpha1.ReasonNeverOpens))
 			s.crash(web, "old")
 		})
 		s.awaitContainerRestart(web)
