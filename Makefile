@@ -165,7 +165,7 @@ test-side-by-side:
 	@$(MAKE) SIDE_BY_SIDE=1 --jobs=3 $(if $(filter output-sync,$(.FEATURES)),--output-sync) test-testbed test-versions test-faults
 
 .PHONY: test-all
-test-all: test test-node test-long faults test-bench pictures newcomer fuzz soak-model soak ## Run every test, which takes hours
+test-all: test test-long faults test-bench pictures newcomer fuzz soak-model soak test-node ## Run every test, which takes hours
 
 # The packages that start goroutines. The pure ones would only be several times slower with the race detector.
 CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report|webhooks
