@@ -159,7 +159,7 @@ func (s *shop) lead(limit int) {
 // change puts a change of the Secret on record, as of now.
 func (s *shop) change() {
 	s.t.Helper()
-	record := observation.Record{ResourceVersion: get(s, "db", &corev1.Secret{}).ResourceVersion, ChangedAt: s.clock.Now(), Fingerprint: []byte{1}}
+	record := observation.Record{ResourceVersion: get(s, "db", &corev1.Secret{}).ResourceVersion, ChangedAt: s.clock.Now(), CreatedAt: shopOpens, Fingerprint: []byte{1}}
 	s.must(s.Ledger.Put(s.t.Context(), db, s.Ledger.Get(db), record))
 }
 
