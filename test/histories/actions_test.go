@@ -5,11 +5,9 @@ import (
 	"slices"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/request"
 )
 
 // action draws an event. The event runs at once or between two writes of a manager.
@@ -21,7 +19,7 @@ func (m *machine) actions() []action {
 	return slices.Concat(m.events(), []action{
 		m.wait, m.wait, m.wait, m.kill, m.interpose, m.lateWrite, m.secondLeader, m.clock, m.policy, m.policy, m.removePolicy, m.deny,
 		m.forgetRequest, m.ask, m.ask, m.replaceWorkload, m.relabelWorkload, m.strategy, m.pace, m.owner, m.orphan, repair,
-		m.withdraw,
+		m.withdraw, m.editDuringStart, m.editDuringStart,
 	})
 }
 
@@ -29,7 +27,7 @@ func (m *machine) actions() []action {
 func (m *machine) events() []action {
 	return []action{
 		m.edit, m.edit, m.edit, m.edit, m.edit, m.annotate, m.removeSource, m.relabelSource,
-		m.nativeRollout, m.rollback, m.scale, m.losePod, m.crash, m.pauseOrResume, m.stripStamp, m.foreignStamp,
+		m.nativeRollout, m.rollback, m.scale, m.losePod, m.crash, m.hang, m.pauseOrResume, m.stripStamp, m.foreignStamp,
 	}
 }
 
@@ -49,15 +47,14 @@ func (m *machine) edit(t *rapid.T) func() {
 	key := oneOf(t, "key", "a", "b", "c")
 	how := oneOf(t, "how", "set", "set", "set", "remove", "back")
 	return func() {
-		history := m.c.history[name]
-		data := maps.Clone(history[len(history)-1].data)
+		data := m.c.former(name, 0)
 		switch how {
 		case "set":
 			maps.Copy(data, m.fresh(key))
 		case "remove":
 			delete(data, key)
 		case "back":
-			data = history[max(0, len(history)-2)].data
+			data = m.c.former(name, 1)
 		}
 		m.c.write(name, data)
 	}
@@ -82,8 +79,7 @@ func (m *machine) removeSource(t *rapid.T) func() {
 				return
 			}
 		}
-		history := m.c.history[name]
-		m.c.write(name, history[len(history)-1].data)
+		m.c.write(name, m.c.former(name, 0))
 	}
 }
 
@@ -141,11 +137,35 @@ func (m *machine) losePod(t *rapid.T) func() {
 	}
 }
 
-func (m *machine) crash(t *rapid.T) func() {
+func (m *machine) crash(t *rapid.T) func() { return m.strike(t, (*pod).crash) }
+
+func (m *machine) hang(t *rapid.T) func() { return m.strike(t, (*pod).hang) }
+
+// strike lets something happen to one container.
+func (m *machine) strike(t *rapid.T, blow func(*pod, *container)) func() {
 	w, i, j := m.workload(t), rapid.IntRange(0, 2).Draw(t, "Pod"), rapid.IntRange(0, 1).Draw(t, "container")
 	return func() {
 		if live := w.live(); i < len(live) && j < len(live[i].containers) {
-			live[i].crash(live[i].containers[j])
+			blow(live[i], live[i].containers[j])
+		}
+	}
+}
+
+// editDuringStart lets all containers of a workload start anew, and changes a source of theirs meanwhile. Independent actions would
+// seldom come so close.
+func (m *machine) editDuringStart(t *rapid.T) func() {
+	w, which := m.workload(t), rapid.IntRange(0, 2).Draw(t, "use")
+	blow := oneOf(t, "blow", (*pod).crash, (*pod).hang, func(p *pod, _ *container) { p.w.deletePod(p); p.w.resync() })
+	delay := millis(t, "delay", 300, 1100, 2300, 10000)
+	return func() {
+		for _, p := range w.live() {
+			for _, k := range p.containers {
+				blow(p, k)
+			}
+		}
+		m.c.pass(delay)
+		if uses := shapes[w.spec.id.shape].uses; len(uses) > 0 {
+			m.c.write(uses[which%len(uses)].source, m.fresh("a", "b"))
 		}
 	}
 }
@@ -245,140 +265,5 @@ func (m *machine) orphan(t *rapid.T) func() {
 
 func (m *machine) deny(t *rapid.T) func() {
 	denies := oneIn(t, "deny", 4)
-	return func() { m.c.denies = denies }
-}
-
-// forgetRequest deletes a request.
-func (m *machine) forgetRequest(t *rapid.T) func() {
-	key := m.workload(t).key
-	return func() {
-		m.judge.tell("the request of %s is deleted", key)
-		m.c.drop(requestAddress(key))
-	}
-}
-
-// ask requests a restart by hand.
-func (m *machine) ask(t *rapid.T) func() {
-	w, override := m.workload(t), rapid.Bool().Draw(t, "override")
-	by := oneOf(t, "by", "alice", "alice", "bob")
-	ahead := millis(t, "ahead", 0, 0, 0, 1300, -1300, 1900)
-	return func() {
-		wish := &v1alpha1.KickRequest{}
-		if present := m.c.objects.request(w.key); present != nil {
-			wish = present.DeepCopy()
-		} else {
-			wish.Namespace, wish.Name = namespace, requestAddress(w.key).name
-			wish.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: w.key.kind, Name: w.key.name, UID: w.uid}
-		}
-		at := metav1.NewMicroTime(m.c.now.Add(ahead)) // by the person's clock
-		if last := wish.Spec.Manual; last != nil && at.Before(&last.RequestedAt) {
-			return // The webhook refuses that.
-		}
-		m.judge.tell("%s asks for a restart of %s, as of %s, override %v", by, w.key, at.Format(clockFormat), override)
-		wish.Generation++
-		wish.Spec.Manual = &v1alpha1.ManualRestart{RequestedAt: at, RequestedBy: by, Override: override}
-		w.bornFresh = false
-		m.c.put(wish)
-	}
-}
-
-// withdraw takes back every restart by hand that has not begun.
-func (m *machine) withdraw(*rapid.T) func() {
-	return func() {
-		for _, w := range m.c.sortedWorkloads() {
-			if r := m.c.objects.request(w.key).DeepCopy(); r != nil && request.ManualWaits(r) {
-				m.judge.tell("the restart of %s is withdrawn", w.key)
-				r.Generation++
-				r.Spec.Manual = nil
-				m.c.touchedAt = m.c.now
-				m.c.put(r)
-			}
-		}
-	}
-}
-
-// atCall returns a hook that acts at its nth call.
-func atCall(n int, do func()) func() {
-	return func() {
-		if n--; n == 0 {
-			do()
-		}
-	}
-}
-
-// lateWrite delays one of the next writes of a manager on its way to the API server.
-func (m *machine) lateWrite(t *rapid.T) func() {
-	writes, delay := rapid.IntRange(1, 4).Draw(t, "writes"), millis(t, "delay", 30, 1500, 25000)
-	return func() {
-		if len(m.c.managers) > 0 {
-			leader := m.c.managers[0]
-			leader.beforeWrite = atCall(writes, func() {
-				m.judge.tell("a write of %s takes %s", leader, delay)
-				leader.stall(delay)
-			})
-		}
-	}
-}
-
-// interpose lets something happen between two writes of the manager.
-func (m *machine) interpose(t *rapid.T) func() {
-	writes := rapid.IntRange(1, 4).Draw(t, "writes")
-	event := oneOf(t, "event", m.events()...)(t)
-	return func() {
-		for _, leader := range m.c.managers {
-			leader.beforeWrite = atCall(writes, event)
-		}
-	}
-}
-
-// kill ends a manager now or before one of its next writes, and starts a successor. The ledger may be lost in between.
-func (m *machine) kill(t *rapid.T) func() {
-	writes := rapid.IntRange(0, 5).Draw(t, "writes")
-	down := time.Duration(oneOf(t, "down", 0, 3, 45, 1200)) * time.Second
-	latency, skew := drawLatency(t), drawSkew(t)
-	loss := oneIn(t, "ledger is lost", 10)
-	return func() {
-		if len(m.c.managers) == 0 {
-			return
-		}
-		victim := m.c.managers[0]
-		die := func() {
-			victim.stop()
-			m.c.after(down, func() {
-				if loss && len(m.c.managers) == 0 {
-					m.c.loseLedger()
-				}
-				m.c.startManager(latency, skew)
-			})
-		}
-		if writes > 0 {
-			victim.beforeWrite = atCall(writes, die)
-			return
-		}
-		die()
-	}
-}
-
-// secondLeader starts a second leader, or stops the older of two.
-func (m *machine) secondLeader(t *rapid.T) func() {
-	latency, skew := drawLatency(t), drawSkew(t)
-	return func() {
-		switch {
-		case len(m.c.managers) == 1:
-			m.c.startManager(latency, skew)
-		case len(m.c.managers) > 1:
-			m.c.managers[0].stop()
-		}
-	}
-}
-
-// clock sets the local clock of a manager, and how late its watches are.
-func (m *machine) clock(t *rapid.T) func() {
-	latency, skew := drawLatency(t), drawSkew(t)
-	return func() {
-		for _, leader := range m.c.managers {
-			leader.latency, leader.skew = latency, skew
-			m.judge.tell("%s has latency %s, skew %s", leader, latency, skew)
-		}
-	}
+	return func() { m.c.deny(denies) }
 }

@@ -35,15 +35,24 @@ func (c *cluster) pass(d time.Duration) {
 	c.reach(end)
 }
 
-// reach moves the clock on. It first saves the Pods for lists that lag.
+// reach moves the clock on. It first saves the Pods for lists that lag, and lets the judge look for omissions on the way.
 func (c *cluster) reach(later time.Time) {
-	if later.After(c.now) {
-		for _, w := range c.workloads {
-			w.keepPods()
-		}
-		c.now, c.reconciles = later, 0
+	if !later.After(c.now) {
+		return
 	}
+	for _, w := range c.workloads {
+		w.keepPods()
+	}
+	for next := c.judge.nextAudit(); !next.After(later); next = c.judge.nextAudit() {
+		c.now = latest(c.now, next)
+		c.judge.audit()
+		c.judge.report()
+	}
+	c.now, c.reconciles = later, 0
 }
+
+// latest returns the latest of some times.
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }
 
 // second is the present time as the API server writes it.
 func (c *cluster) second() time.Time { return c.now.Truncate(time.Second) }

@@ -24,28 +24,18 @@ func (j *judge) explained(d *decision) {
 			return // The decision checks terminating Pods later.
 		}
 		if !evidence.PodsRead && len(explanation.Leaving) > 0 && d.w.inherits() && j.c.startedAfter(d.w.created) {
-			j.counts[inherited]++
+			j.excuse(inherited, d.w, d.w.created)
 			return
 		}
-		concluded := !evidence.PodsRead && (!evidence.RunsSince.IsZero() || len(evidence.Earlier.Lacked) > 0)
-		passesCanary := reasonOf(&decided.Status) == v1alpha1.ReasonAwaitingCanary && shown.Need != request.NeedNothing
-		if concluded && (!explanation.Stale || fulfilled(explanation) || passesCanary) {
-			j.counts[quietCrash]++ // The decision relied on Pods that have just died.
+		if !evidence.PodsRead && len(d.w.lostUnseen()) > 0 {
+			j.excuse(justLost, d.w, d.w.syncedAt)
 			return
 		}
 		j.fail("%s is explained as %s/%s (stamp %q) and decided as %s/%s (stamp %q)", d.w.key, shown.Status.Phase,
 			reasonOf(&shown.Status), shown.Stamp, decided.Status.Phase, reasonOf(&decided.Status), decided.Stamp)
 	}
-	j.counts["explained as "+string(shown.Status.Phase)]++
 	j.explainedGate(d, explanation)
 	j.explainedEvidence(d, explanation)
-}
-
-// fulfilled reports whether the Pods have started since a person asked for a restart.
-func fulfilled(explanation request.Explanation) bool {
-	return slices.ContainsFunc(explanation.Evidence, func(line freshness.Line) bool {
-		return line.Kind == v1alpha1.Manual && line.Proof != freshness.Unproven
-	})
 }
 
 // completed adds the evidence that the decision did not ask for. It returns false if the workload has changed.

@@ -19,18 +19,18 @@ type reporter interface {
 	Fatalf(format string, args ...any)
 }
 
-// judge holds KICK to its promises. It counts the known limits of the evidence by name, and lets them pass.
+// judge holds KICK to its promises. It lets the known limits pass, and counts them.
 type judge struct {
 	t       reporter
 	c       *cluster
 	writes  int
 	stamped int
-	counts  map[string]int
-	// doubts holds the known limit for each date on record that is too early. unseen holds the content that a manager has missed.
-	doubts map[dating]string
-	unseen map[version]bool
-	// firstSeen holds the version of each source at its latest first sight.
-	firstSeen map[deps.Source]int
+	// excused holds each case that a known limit has excused.
+	excused map[excusedCase]bool
+	// datings holds the reads at which a manager had to date a change.
+	datings map[deps.Source][]sighting
+	// auditedAt is when the judge last looked for omissions.
+	auditedAt time.Time
 	// onRecord holds every stamp that a request has stored.
 	onRecord map[string]bool
 	// canaries holds the first workload to be stamped with each change. It is nil in histories that do not check canaries.
@@ -41,10 +41,7 @@ type judge struct {
 }
 
 func newJudge(t reporter, c *cluster) *judge {
-	return &judge{
-		t: t, c: c, counts: map[string]int{}, doubts: map[dating]string{}, unseen: map[version]bool{}, onRecord: map[string]bool{},
-		firstSeen: map[deps.Source]int{},
-	}
+	return &judge{t: t, c: c, excused: map[excusedCase]bool{}, datings: map[deps.Source][]sighting{}, onRecord: map[string]bool{}, auditedAt: c.now}
 }
 
 // fail notes a broken promise. It may run on a manager's goroutine, which cannot end the test.
@@ -83,35 +80,6 @@ func (j *judge) story() string {
 // tolerance is how far a manager's corrected clock can be wrong: two seconds, and one more for rounding.
 const tolerance = 3 * time.Second
 
-// The limits of the evidence that docs/limits.md names.
-const (
-	wholeSeconds  = "loss: a first sight has whole seconds"
-	removedUnseen = "loss: a first sight cannot date a removed key"
-	removedAfter  = "loss: a key removed after another write, unseen"
-	clockLate     = "loss: the clock is late by less than the tolerance"
-	changedBack   = "loss: changed and changed back unseen"
-	emptiedUnseen = "loss: a container started before KICK saw that the Secret was emptied"
-	cameBack      = "loss: an optional source was missing and came back as it was"
-	filesKept     = "loss: a container restarted on files of a source that was deleted and came back as it was"
-	recreated     = "loss: a source was recreated before its first sight, while a Pod pulled its image"
-	keyMissing    = "loss: the kubelet cannot refresh a volume that lacks a required key"
-	redeployed    = "loss: a rollback to a revision from the second of the change"
-	stampAhead    = "loss: the stamp is dated ahead of its revision"
-	givenUp       = "loss: the stamp was removed again and again"
-	inherited     = "loss: a workload was made anew around its Pods while KICK was away"
-	partitioned   = "loss: a partition keeps the Pod"
-
-	sameSecond = "extra: within the second of a start"
-	datedLate  = "extra: dated later than it happened"
-	oldFiles   = "extra: a container may have found files that are as old as its Pod"
-	lateList   = "extra: a list of Pods was a moment behind"
-	quietCrash = "extra: a container or Pod died a moment ago, and its workload did not show it"
-	overtaking = "extra: over a rollout that does not complete"
-	traceless  = "extra: an old Pod left before KICK saw it shut down"
-	// A revision that is taken up again does not tell when.
-	intoRollback = "extra: into a rollback, whose revision is old"
-)
-
 // sourceChanged notes that the consumers of a source may now get a request.
 func (j *judge) sourceChanged(name deps.Source) {
 	for _, w := range j.c.workloads {
@@ -142,6 +110,9 @@ func (j *judge) stored(m *manager, object client.Object) {
 		}
 		if w := j.c.workloads[key]; w != nil && w.uid == target.UID && w.bornFresh {
 			j.fail("I8: %s came after all its sources were observed, and has a request", key)
+		}
+		if w := j.c.workloads[key]; w != nil {
+			w.follow(object)
 		}
 		if current := object.Status.CurrentRollout; current != nil {
 			j.onRecord[current.Stamp] = true

@@ -88,6 +88,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 		c.judge.scopeChanged()
 	}
 	c.managers = append(c.managers, m)
+	c.disturb(0)
 	m.clock = servertime.New(virtualClock{now: func() time.Time { return c.now.Add(m.skew) }})
 	m.clock.AskWith(func(context.Context) error { return m.send(nil, func() error { return nil }) })
 	m.hearDate()
@@ -112,6 +113,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 // stop kills a manager. Its further requests fail.
 func (m *manager) stop() {
 	m.dead = true
+	m.c.disturb(0)
 	m.c.judge.tell("%s stops", m)
 	m.c.managers = slices.DeleteFunc(m.c.managers, func(other *manager) bool { return other == m })
 }
@@ -230,6 +232,7 @@ func (m *manager) work() {
 // stall holds up the present request of the manager. The rest of the cluster goes on, and so do the manager's watches.
 func (m *manager) stall(d time.Duration) {
 	resume := make(chan struct{})
+	m.c.disturb(d)
 	m.c.after(d, func() {
 		close(resume)
 		<-m.yield

@@ -3,7 +3,6 @@ package histories
 import (
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -132,107 +131,4 @@ func (w *workload) controllerRevisions() []appsv1.ControllerRevision {
 		revisions = append(revisions, appsv1.ControllerRevision{ObjectMeta: w.owned(r.name, r.createdAt), Revision: r.number})
 	}
 	return revisions
-}
-
-// lateBy is how far a list of Pods from the API server's cache may be behind.
-const lateBy = 2 * time.Second
-
-// pastPods are the Pods of a workload as they were from some time on.
-type pastPods struct {
-	since time.Time
-	pods  []*pod
-}
-
-// keepPods keeps the Pods as they are now, for as long as a late list may show them.
-func (w *workload) keepPods() {
-	if w.unkept {
-		pods := copies(w.pods)
-		for _, p := range pods {
-			p.containers = copies(p.containers)
-		}
-		w.past, w.unkept = append(w.past, pastPods{w.c.now, pods}), false
-	}
-	for len(w.past) > 1 && !w.past[1].since.After(w.c.now.Add(-lateBy)) {
-		w.past = w.past[1:]
-	}
-}
-
-func copies[T any](originals []*T) []*T {
-	all := make([]*T, len(originals))
-	for i, original := range originals {
-		all[i] = new(*original)
-	}
-	return all
-}
-
-// listPods answers a list of Pods. Every second list from the API server's cache lags.
-func (w *workload) listPods(cached bool) []corev1.Pod {
-	shown := w.pods
-	if cached {
-		if w.lists++; w.lists%2 == 0 {
-			for i, then := range w.past {
-				if i == 0 || !then.since.After(w.c.now.Add(-lateBy)) {
-					shown = then.pods
-				}
-			}
-		}
-	}
-	objects := make([]corev1.Pod, len(shown))
-	for i, p := range shown {
-		objects[i] = p.object()
-	}
-	return objects
-}
-
-// object is the Pod as the API server returns it.
-func (p *pod) object() corev1.Pod {
-	object := corev1.Pod{ObjectMeta: p.w.owned(p.name, p.created), Spec: p.revision.template.Spec}
-	object.Labels = map[string]string{appsv1.ControllerRevisionHashLabelKey: p.revision.name}
-	object.OwnerReferences[0].Kind = string(p.w.key.kind)
-	if p.w.key.kind == v1alpha1.Deployment {
-		owner := &object.OwnerReferences[0]
-		owner.Kind, owner.Name, owner.UID = "ReplicaSet", p.revision.name, types.UID(p.revision.name)
-		object.Labels = map[string]string{appsv1.DefaultDeploymentUniqueLabelKey: strings.TrimPrefix(owner.Name, p.w.key.name+"-")}
-	}
-	object.Spec.NodeName = fmt.Sprintf("node-%d", p.ordinal)
-	if p.ready {
-		since := inSeconds(p.readyAt)
-		object.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue, LastTransitionTime: since}}
-	}
-	if p.deleted {
-		end := inSeconds(p.deletedAt.Add(grace))
-		object.DeletionTimestamp, object.DeletionGracePeriodSeconds = &end, new(int64(grace/time.Second))
-	}
-	if !p.startedAt.IsZero() {
-		taken := inSeconds(p.startedAt)
-		object.Status.StartTime = &taken
-	}
-	inits := len(p.shape().inits) + len(p.shape().sidecars)
-	for i, k := range p.containers {
-		status := k.status()
-		if i < inits {
-			object.Status.InitContainerStatuses = append(object.Status.InitContainerStatuses, status)
-		} else {
-			object.Status.ContainerStatuses = append(object.Status.ContainerStatuses, status)
-		}
-	}
-	return object
-}
-
-func (k *container) status() corev1.ContainerStatus {
-	status := corev1.ContainerStatus{Name: k.name, RestartCount: k.restarts}
-	switch {
-	case k.running:
-		status.State.Running = &corev1.ContainerStateRunning{StartedAt: inSeconds(k.started)}
-	case k.ended:
-		status.State.Terminated = &corev1.ContainerStateTerminated{StartedAt: inSeconds(k.started), FinishedAt: inSeconds(k.finished)}
-	default:
-		status.State.Waiting = &corev1.ContainerStateWaiting{}
-	}
-	if k.restarts > 0 {
-		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
-			StartedAt: inSeconds(k.formerly[0]), FinishedAt: inSeconds(k.formerly[1]),
-		}
-	}
-	return status
 }

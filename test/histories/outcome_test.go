@@ -2,9 +2,7 @@ package histories
 
 import (
 	"encoding/json"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -30,7 +28,7 @@ type decision struct {
 	// objection says which promise the stamp of the step would break. It counts only if the API server accepts the stamp.
 	objection string
 	// limit names the known limit that excuses the stamp, if it needs an excuse.
-	limit string
+	limit excuse
 }
 
 // decided checks a decision before the manager carries it out.
@@ -119,81 +117,17 @@ func (j *judge) chronicled(s *v1alpha1.KickRequestStatus) {
 	}
 }
 
-// patience is how long KICK has to wait for a Pod after the Pod's grace period.
-const patience = time.Minute
-
 // ended checks that a request ends for a true reason.
 func (j *judge) ended(d *decision) {
-	switch phase, reason := d.Step.Status.Phase, reasonOf(&d.Step.Status); {
+	switch reason := reasonOf(&d.Step.Status); {
 	case reason == v1alpha1.ReasonNotManaged:
-		if slices.ContainsFunc(allSources, d.covers) && len(d.Facts.Changes) > 0 {
+		if len(j.c.targets(d.view)) > 0 {
 			j.fail("%s is managed and ends in %s", d.w.key, reason)
 		}
-	case reason == v1alpha1.ReasonStampRemoved || reason == v1alpha1.ReasonRolledBack:
-		if d.spec.id.stamp == d.w.kicks.value {
-			j.fail("%s carries its stamp and ends in %s", d.w.key, reason)
-		}
-	case phase == v1alpha1.PhaseFailed && reason == v1alpha1.ReasonWithdrawn:
-		if history := d.Step.Status.History; len(history) == 0 || history[0].Result == v1alpha1.ReasonSucceeded {
-			j.fail("%s returns to a failure that it never had", d.w.key)
-		}
-	case phase == v1alpha1.PhaseFailed:
-		if d.Workload.Rollout().Complete {
-			j.fail("the rollout of %s is complete and ends in %s", d.w.key, reason)
-		}
+		d.w.wish = nil
+	case d.Step.Status.Phase == v1alpha1.PhaseFailed:
+		j.failed(d, reason)
 	default:
-		// A Pod that shuts down counts too, unless it runs nothing or its node does not answer.
-		j.carry(slices.DeleteFunc(slices.Clone(d.w.pods), func(p *pod) bool {
-			runs := slices.ContainsFunc(p.containers, func(k *container) bool { return k.running })
-			return p.deleted && (!runs || j.c.now.After(p.deletedAt.Add(grace+patience-tolerance)))
-		}), d.view, phase)
+		j.claimed(d)
 	}
-}
-
-// carry checks that Pods carry every change, within the known limits.
-func (j *judge) carry(pods []*pod, v view, end v1alpha1.Phase) {
-	for _, o := range j.c.compare(pods, v) {
-		if !j.c.lacking(o) {
-			continue
-		}
-		excuse := j.c.excuse(o, v.spec.partition)
-		if excuse == "" {
-			j.fail("I2: %s is %s, and container %s of Pod %s (deleted: %v), started at %s, reads change %d of %s, not change %d, dated %s",
-				o.p.w.key, end, o.k.name, o.p.name, o.p.deleted, o.k.started, o.r.version, o.r.use.source, o.change, o.date)
-		}
-		j.counts[excuse]++
-	}
-}
-
-// settledAfter is the time in which a manager hears of any event. It exceeds the longest latency.
-const settledAfter = 3 * time.Minute
-
-// onlyStaleWait checks that no request waits at the gate for fresh Pods, once the leader has had time to see them.
-func (j *judge) onlyStaleWait() {
-	c, calmSince := j.c, j.c.now.Add(-settledAfter)
-	if len(c.managers) != 1 || c.managers[0].working || c.managers[0].since.After(calmSince) || c.touchedAt.After(calmSince) {
-		return
-	}
-	for _, w := range c.sortedWorkloads() {
-		r := c.objects.request(w.key)
-		if r == nil || r.Status.Gate == nil || w.movedAt.After(calmSince) {
-			continue
-		}
-		v := c.truth(w)
-		switch {
-		case !v.workload.Rollout().Complete, slices.ContainsFunc(c.compare(w.live(), v), comparison.unproven):
-		case r.Spec.Manual != nil && w.startedBefore(r.Spec.Manual.RequestedAt.Time):
-		case w.stirredSince(w.movedAt):
-			j.counts[quietCrash]++
-		default:
-			j.fail("%s waits for %s, and its Pods are fresh", w.key, r.Status.Gate.Reason)
-		}
-	}
-}
-
-// stirredSince reports whether a Pod was lost or a container has restarted since an instant. The status may never show that.
-func (w *workload) stirredSince(at time.Time) bool {
-	return slices.ContainsFunc(w.pods, func(p *pod) bool {
-		return p.deletedAt.After(at) || slices.ContainsFunc(p.containers, func(k *container) bool { return k.started.After(at) })
-	})
 }

@@ -39,6 +39,7 @@ func owned(key workloadKey, state reconciling) gitops.Facts {
 // reconcile changes the state of the Kustomization of a workload.
 func (c *cluster) reconcile(key workloadKey, state reconciling) {
 	c.owners[key] = state
+	c.disturb(0)
 	c.judge.tell("the Kustomization of %s is %+v", key, state)
 	for _, m := range c.managers {
 		m.hear("owners", func() {

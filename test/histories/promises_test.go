@@ -12,7 +12,7 @@ import (
 // brisk is a pace at which everything happens within two seconds.
 var brisk = pace{
 	controller: 20 * time.Millisecond, pull: 50 * time.Millisecond, initial: 400 * time.Millisecond, boot: time.Second,
-	refresh: time.Minute, stop: 700 * time.Millisecond,
+	schedule: 110 * time.Millisecond, refresh: time.Minute, stop: 700 * time.Millisecond,
 }
 
 var everyKind = []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet}
@@ -69,7 +69,7 @@ func (s *scene) expectPhase(want ...v1alpha1.Phase) {
 func (s *scene) expectCurrent() {
 	s.Helper()
 	for _, o := range s.c.compare(s.w.live(), s.c.truth(s.w)) {
-		if s.c.lacking(o) {
+		if o.lacking() {
 			s.Errorf("container %s of Pod %s reads change %d of %s", o.k.name, o.p.name, o.r.version, o.r.use.source)
 		}
 	}

@@ -3,10 +3,8 @@ package histories
 import (
 	"flag"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,28 +29,19 @@ func TestMain(m *testing.M) {
 
 // KICK keeps its promises at every step. Once the cluster is repaired and calm, every request ends and every Pod is fresh.
 func TestRandomHistories(t *testing.T) {
-	steps, stamps := 0, 0
-	counts := map[string]int{}
+	all := newTally()
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMachine(t)
 		actions := m.actions()
 		t.Repeat(map[string]func(*rapid.T){"step": func(t *rapid.T) {
-			steps++
 			oneOf(t, "action", actions...)(t)()
 			m.c.pass(millis(t, "pause", 0, 0, 7, 90, 450, 800, 1300, 2500, 7000, 45000))
-			m.judge.onlyStaleWait()
 			m.judge.report()
 		}})
 		m.settle()
-		stamps += m.judge.stamped
-		for name, n := range m.judge.counts {
-			counts[name] += n
-		}
+		all.add(m.judge)
 	})
-	t.Logf("%d steps, %d restarts", steps, stamps)
-	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		t.Logf("%6d %s", counts[name], name)
-	}
+	all.check(t)
 }
 
 // contentMark is in every value of every source.
@@ -72,7 +61,9 @@ func newMachine(t *rapid.T) *machine {
 	m.c.countsTerminating = rapid.Bool().Draw(t, "Pods that shut down are counted")
 	m.c.now = noon.Add(time.Duration(rapid.IntRange(0, 999).Draw(t, "start")) * time.Millisecond)
 	for _, name := range allSources {
-		m.c.write(name, m.fresh("a", "b"))
+		if keys := oneOf(t, "first keys", "ab", "ab", "ab", "ab", "ab", "ab", "b", ""); keys != "" { // A source or a key may come late.
+			m.c.write(name, m.fresh(strings.Split(keys, "")...))
+		}
 		m.c.pass(millis(t, "apart", 0, 300, 2000, 60000))
 	}
 	for i := range rapid.IntRange(1, 3).Draw(t, "workloads") {
@@ -113,6 +104,8 @@ func drawPace(t *rapid.T) pace {
 		controller: millis(t, "controller", 10, 10, 40, 700, 5000), pull: millis(t, "pull", 20, 100, 600, 3000, 300000),
 		initial: millis(t, "initial", 400, 400, 300000), boot: millis(t, "boot", 100, 1000, 8000, 120000),
 		refresh: millis(t, "refresh", 1000, 59000, 115000), stop: millis(t, "stop", 700, 700, 700, 12000, 600000),
+		schedule: millis(t, "schedule", 110, 110, 110, 110, 2500, 200000), create: millis(t, "create", 30, 30, 900, 3500),
+		hook: millis(t, "hook", 0, 0, 0, 0, 30000, 150000), kill: millis(t, "kill", 1000, 30000, 150000, 300000),
 		stuck: oneIn(t, "stuck", 10),
 	}
 }
@@ -172,120 +165,4 @@ func below(t *rapid.T, label string, n int) int {
 
 func millis(t *rapid.T, label string, choices ...int) time.Duration {
 	return time.Duration(oneOf(t, label, choices...)) * time.Millisecond
-}
-
-// settle lets everything hold still, permits everything, and waits.
-func (m *machine) settle() {
-	c := m.c
-	m.permit()
-	for i := 0; i < 24 && (i < 2 || m.open() != ""); i++ {
-		c.pass(30 * time.Minute)
-		m.proceed()
-		m.replaceByHand(c.touchedAt.Add(settledAfter))
-	}
-	if open := m.open(); open != "" {
-		m.judge.fail("I2: still open after twelve hours: %s", open)
-	}
-	for _, w := range c.sortedWorkloads() {
-		if r := c.objects.request(w.key); r != nil && r.Status.Phase == v1alpha1.PhaseFailed {
-			m.judge.counts[givenUp]++
-			continue
-		}
-		m.judge.carry(w.live(), c.truth(w), "settled")
-	}
-	m.judge.report()
-	m.idle(c.managers[0])
-	m.judge.report()
-}
-
-// permit leaves one healthy manager in a repaired cluster.
-func (m *machine) permit() {
-	c := m.c
-	for len(c.managers) > 1 {
-		c.managers[1].stop()
-	}
-	c.pass(time.Hour) // Killed managers get their successors.
-	for len(c.managers) > 1 {
-		c.managers[1].stop()
-	}
-	if len(c.managers) == 0 { // The last one was killed at a write of that hour.
-		c.startManager(0, 0)
-	}
-	c.managers[0].beforeWrite = nil
-	m.repair()
-}
-
-// repair removes all that holds restarts back for good.
-func (m *machine) repair() {
-	c := m.c
-	c.denies = false
-	for _, object := range c.objects.all("KickPolicy") {
-		c.editPolicy(object.GetName(), func(p *v1alpha1.KickPolicySpec) {
-			p.Suspend, p.DryRun = false, false
-			if slices.Contains(p.Schedule.Windows, unreadable) {
-				p.Schedule.Windows = nil
-			}
-		})
-	}
-	for _, name := range allSources {
-		data := m.fresh("a", "b", "c")
-		if present := c.sources[name]; present != nil {
-			maps.Copy(data, present.data)
-		}
-		c.write(name, data)
-	}
-	for _, w := range c.sortedWorkloads() {
-		w.pace.stuck = false
-		c.reconcile(w.key, inSync)
-		w.respec(func(s *workloadSpec) { s.paused, s.partition = false, 0 })
-	}
-}
-
-// open names the requests and rollouts that have not ended.
-func (m *machine) open() string {
-	var open []string
-	for _, w := range m.c.sortedWorkloads() {
-		if r := m.c.objects.request(w.key); r != nil && !r.Status.Phase.Terminal() {
-			open = append(open, fmt.Sprintf("%s %s/%s", r.Name, r.Status.Phase, reasonOf(&r.Status)))
-		}
-		if !w.completed {
-			open = append(open, w.key.String())
-		}
-	}
-	return strings.Join(open, ", ")
-}
-
-// replaceByHand deletes the old Pods of workloads with the strategy OnDelete: the Pods of a former template, and the Pods from before
-// the given time while a request is open.
-func (m *machine) replaceByHand(lastChange time.Time) {
-	for _, w := range m.c.sortedWorkloads() {
-		r := m.c.objects.request(w.key)
-		for _, p := range w.live() {
-			awaited := r != nil && !r.Status.Phase.Terminal() && p.created.Before(lastChange)
-			if w.spec.onDelete && (p.revision.id != w.spec.id || awaited) {
-				w.deletePod(p)
-			}
-		}
-	}
-}
-
-// idle checks that KICK writes nothing while nothing happens, however often it reconciles.
-func (m *machine) idle(leader *manager) {
-	reconcileAll := func(then time.Duration) {
-		for _, name := range allSources {
-			leader.changes.Add(sourceKey(name))
-		}
-		for key := range m.c.workloads {
-			leader.restarts.Add(key.queued())
-		}
-		m.c.pass(then)
-	}
-	reconcileAll(9 * time.Hour) // Every request that expires is gone by then.
-	before := m.judge.writes
-	for range 5 {
-		reconcileAll(time.Minute)
-	}
-	if n := m.judge.writes - before; n > 0 {
-		m.judge.fail("%d writes, and nothing has happened", n)
-	}
 }

@@ -20,18 +20,8 @@ type sighting struct {
 	old *observation.Record
 	// written is the date that the API server shows. at is the true time of the read, and clock the manager's.
 	written, at, clock time.Time
-}
-
-// version names one entry in the history of a source.
-type version struct {
-	name   deps.Source
-	number int
-}
-
-// dating names a change by its date on record.
-type dating struct {
-	name deps.Source
-	at   time.Time
+	// version is the content that was read, and previous the content that the manager knew before, -1 for none.
+	version, previous int
 }
 
 func sourceKey(name deps.Source) sources.Key { return sources.Key{Namespace: namespace, Source: name} }
@@ -47,11 +37,34 @@ func (j *judge) reads(m *manager, at address) {
 		clear(m.sightings) // The manager has lost a race and takes over the records of the winner.
 	}
 	name := deps.Source{Kind: v1alpha1.SourceKind(at.kind), Name: at.name}
-	if s := j.c.sources[name]; s != nil {
-		m.sightings[name] = sighting{
-			name, j.c.objects[at].GetResourceVersion(), m.ledger.Get(sourceKey(name)), s.written, j.c.now, m.clock.Now(),
+	present := j.c.sources[name]
+	if present == nil {
+		return
+	}
+	s := sighting{
+		name: name, resourceVersion: j.c.objects[at].GetResourceVersion(), old: m.ledger.Get(sourceKey(name)),
+		written: present.written, at: j.c.now, clock: m.clock.Now(), version: j.c.content(name).version, previous: -1,
+	}
+	if s.old != nil {
+		s.previous = j.c.contentAt[s.old.ResourceVersion]
+	}
+	if m.sightings[name] = s; s.previous < s.version {
+		j.datings[name] = append(j.datings[name], s)
+	}
+}
+
+// first reports whether the read is a first sight.
+func (s sighting) first() bool { return s.previous < 0 }
+
+// datingsOf returns the reads that were the first of their manager to show a change.
+func (j *judge) datingsOf(name deps.Source, change int) []sighting {
+	var found []sighting
+	for _, s := range j.datings[name] {
+		if s.previous < change && change <= s.version {
+			found = append(found, s)
 		}
 	}
+	return found
 }
 
 // recorded checks the records that a manager has made of its last reads.
@@ -60,68 +73,51 @@ func (j *judge) recorded(m *manager, records facts.Records) {
 		s, read := m.sightings[name]
 		if record := records.Get(sourceKey(name)); read && record != nil && record.ResourceVersion == s.resourceVersion {
 			j.tell("%s: change %d of %s is dated %s", m, j.c.contentAt[s.resourceVersion], name, record.ChangedAt.UTC().Format(clockFormat))
-			if doubt := j.dated(s, record.ChangedAt); doubt != "" {
-				j.doubts[dating{name, record.ChangedAt.UTC()}] = doubt
-				j.counts[doubt+" (dates)"]++
-			}
+			j.dated(s, record.ChangedAt)
 		}
 	}
 	clear(m.sightings)
 }
 
-// dated checks the date on record against the history. It returns the known limit that makes the date too early, if any.
-func (j *judge) dated(s sighting, date time.Time) string {
-	history, seen := j.c.history[s.name], j.c.contentAt[s.resourceVersion]
-	if s.old == nil {
-		j.firstSeen[s.name] = seen
-		return j.datedFirst(s, history[seen], date)
+// dated checks the date on record against the history. A date may be too early only within the known limits.
+func (j *judge) dated(s sighting, date time.Time) {
+	history := j.c.history[s.name]
+	if s.first() {
+		j.datedFirst(s, history[s.version], date)
+		return
 	}
-	before := j.c.contentAt[s.old.ResourceVersion]
-	for number := before + 1; number < seen; number++ {
-		j.unseen[version{s.name, number}] = true
-	}
-	switch same := maps.Equal(history[before].data, history[seen].data); {
+	switch same := maps.Equal(history[s.previous].data, history[s.version].data); {
 	case same && !date.Equal(s.old.ChangedAt):
 		j.fail("I6: %s is the same, and its date moves from %s to %s", s.name, s.old.ChangedAt, date)
 	case !same && !date.After(s.old.ChangedAt):
 		j.fail("I2: %s has changed, and its date stays %s", s.name, date)
 	case !same:
-		return j.datedChange(s, history[seen], date)
+		j.datedChange(s, history[s.version], date)
 	}
-	return ""
 }
 
-func (j *judge) datedFirst(s sighting, last change, date time.Time) string {
+func (j *judge) datedFirst(s sighting, last change, date time.Time) {
 	switch early := last.at.Sub(date); {
 	case !date.Equal(s.written):
 		j.fail("I1: the first sight of %s is dated %s, and the API server says %s", s.name, date, s.written)
-	case early <= 0:
-	case early < time.Second:
-		return wholeSeconds
-	case last.undated:
-		return removedUnseen
-	default:
+	case early >= time.Second && !last.undated:
 		j.fail("I1: the first sight of %s is dated %s before its change", s.name, early)
 	}
-	return ""
 }
 
-func (j *judge) datedChange(s sighting, last change, date time.Time) string {
+func (j *judge) datedChange(s sighting, last change, date time.Time) {
 	byServer := s.written.After(s.old.LastWrite)
 	ahead := date.After(s.clock) && date.After(s.old.ChangedAt.Add(observation.Precision))
 	switch early := last.at.Sub(date); {
 	case ahead && byServer && !date.Before(s.written.Add(time.Second)), ahead && !byServer && !date.Equal(s.written):
 		j.fail("I6: a change of %s, written in the second %s and read at %s, is dated %s", s.name, s.written, s.clock, date)
 	case early <= 0:
-	case byServer && early < time.Second && date.After(s.written): // Still later than every start in that second.
-	case byServer && last.undated && early > time.Second:
-		return removedAfter
-	case last.undated && early <= tolerance && s.clock.Before(s.at):
-		return clockLate
+	case byServer && early < time.Second && date.After(s.written): // Still later than every arrival in that second.
+	case byServer && last.undated && early > time.Second: // A key was removed after another write.
+	case last.undated && early <= tolerance && s.clock.Before(s.at): // The manager's clock is late.
 	default:
 		j.fail("I2: the change of %s at %s is dated %s (clock %s)", s.name, last.at, date, s.clock)
 	}
-	return ""
 }
 
 // observed reports whether all sources of a new workload are on record, delivered, and older than the workload.

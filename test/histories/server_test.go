@@ -46,13 +46,13 @@ type cluster struct {
 	history   map[deps.Source][]change
 	workloads map[workloadKey]*workload
 	owners    map[workloadKey]reconciling
-	// contentAt and specAt give the content version of a source and the spec of a workload for each resourceVersion.
+	// contentAt and stateAt give the content version of a source and the state of a workload for each resourceVersion.
 	contentAt map[string]int
-	specAt    map[string]workloadSpec
+	stateAt   map[string]snapshot
 	// removedAt is when each source was last deleted.
 	removedAt map[deps.Source]time.Time
-	// ruledAt is when a policy was last written, and touchedAt when a policy or a source was, or a restart was withdrawn.
-	ruledAt, touchedAt time.Time
+	// ruledAt is when a policy was last written. From calmSince on, nothing has given the managers new work or kept them from it.
+	ruledAt, calmSince time.Time
 
 	// denies makes the API server refuse stamps.
 	denies bool
@@ -71,11 +71,14 @@ func newCluster(t reporter, seed uint64) *cluster {
 		now: noon, chance: rand.New(rand.NewPCG(seed, 0)), ttl: 3 * time.Hour, objects: store{},
 		sources: map[deps.Source]*source{}, history: map[deps.Source][]change{}, removedAt: map[deps.Source]time.Time{},
 		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]reconciling{},
-		contentAt: map[string]int{}, specAt: map[string]workloadSpec{},
+		contentAt: map[string]int{}, stateAt: map[string]snapshot{},
 	}
 	c.judge = newJudge(t, c)
 	return c
 }
+
+// disturb notes an event that a manager may take the given time to learn of, apart from the latency of its watches.
+func (c *cluster) disturb(lasts time.Duration) { c.calmSince = latest(c.calmSince, c.now.Add(lasts)) }
 
 // id returns the next number for a resourceVersion, a UID or a name.
 func (c *cluster) id() string {
@@ -221,6 +224,14 @@ func (c *cluster) collectGarbage() {
 	}
 }
 
+// deny makes the API server refuse stamps, or accept them again.
+func (c *cluster) deny(denies bool) {
+	if c.denies && !denies {
+		c.disturb(time.Minute) // KICK tries a refused stamp again once a minute.
+	}
+	c.denies = denies
+}
+
 func (c *cluster) loseLedger() {
 	c.judge.tell("the ledger is lost")
 	c.drop(address{"KickLedger", namespace})
@@ -235,14 +246,16 @@ func (c *cluster) editPolicy(name string, edit func(*v1alpha1.KickPolicySpec)) {
 	}
 	edit(&p.Spec)
 	p.Generation++
-	c.ruledAt, c.touchedAt = c.now, c.now
+	c.ruledAt = c.now
+	c.disturb(0)
 	c.judge.tell("policy %s is %s", name, encode(p.Spec))
 	c.judge.scopeChanged()
 	c.put(p)
 }
 
 func (c *cluster) deletePolicy(name string) {
-	c.ruledAt, c.touchedAt = c.now, c.now
+	c.ruledAt = c.now
+	c.disturb(0)
 	c.judge.tell("policy %s is deleted", name)
 	c.judge.scopeChanged()
 	c.drop(address{"KickPolicy", name})

@@ -91,6 +91,7 @@ var shapes = []shape{
 		{"proxy", cfg, envFrom, "", true}, {"app", mail, wholeVolume, "", true},
 	}},
 	{apps: []string{"app"}},
+	{apps: []string{"app"}, uses: []use{{"app", mail, subPath, "a", true}}},
 }
 
 func (s shape) containers() []string { return slices.Concat(s.inits, s.sidecars, s.apps) }

@@ -48,17 +48,22 @@ func (c *cluster) content(name deps.Source) content {
 	return content{version: len(c.history[name]) - 1, data: present.data, readAt: c.now}
 }
 
-// provides reports whether a container with this use can start.
-func (c *cluster) provides(u use) bool {
-	present := c.sources[u.source]
-	if present == nil {
+// former returns a copy of the content that a source had some changes ago, or of its first content.
+func (c *cluster) former(name deps.Source, changes int) map[string]string {
+	history := c.history[name]
+	if len(history) == 0 {
+		return map[string]string{}
+	}
+	return maps.Clone(history[max(0, len(history)-1-changes)].data)
+}
+
+// serves reports whether a container with this use can start.
+func (c content) serves(u use) bool {
+	if c.version < 0 {
 		return !u.required()
 	}
-	if key := u.requiredKey(); key != "" {
-		_, found := present.data[key]
-		return found
-	}
-	return true
+	key := u.requiredKey()
+	return key == "" || c.data[key] != ""
 }
 
 // write gives a source new content. Whoever writes it owns its content.
@@ -74,6 +79,7 @@ func (c *cluster) write(name deps.Source, data map[string]string) {
 		present.data = data
 		c.judge.tell("%s is created with %v", name, data)
 		c.sourceMoved(name, present)
+		c.judge.sourceChanged(name)
 		return
 	}
 	if maps.Equal(present.data, data) {
@@ -147,7 +153,7 @@ func sourceAddress(name deps.Source) address { return address{string(name.Kind),
 
 // scheduleRefresh schedules the periodic sync of each Pod. The model skips these syncs while no source changes.
 func (c *cluster) scheduleRefresh() {
-	c.touchedAt = c.now
+	c.disturb(0)
 	for _, w := range c.sortedWorkloads() {
 		for _, p := range w.pods {
 			if p.volumes != nil {

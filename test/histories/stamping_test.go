@@ -2,31 +2,16 @@ package histories
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/request"
 )
-
-// kicks describes the last restart of a workload by KICK.
-type kicks struct {
-	value   string
-	at      time.Time
-	by      *manager
-	request types.UID
-	dates   map[deps.Source]time.Time
-	// wish is the manual restart that it fulfilled, or nil.
-	wish *v1alpha1.ManualRestart
-	// removed is true if somebody has removed the stamp since, even if it is back.
-	removed bool
-}
 
 // weigh checks a stamp when it is decided. A manager may decide on an outdated cache, so a broken promise is only an objection so far.
 func (j *judge) weigh(d *decision) {
@@ -36,8 +21,8 @@ func (j *judge) weigh(d *decision) {
 	j.caused(d)
 	if !d.asked() {
 		j.restrained(d)
-		j.needed(d)
 	}
+	j.needed(d)
 }
 
 func (d *decision) object(format string, args ...any) { d.objection = fmt.Sprintf(format, args...) }
@@ -45,7 +30,7 @@ func (d *decision) object(format string, args ...any) { d.objection = fmt.Sprint
 // asked reports whether a person's wish for a restart is open. Removing the stamp that answered a wish opens the wish again.
 func (d *decision) asked() bool {
 	last, wish := d.w.kicks, d.Facts.Manual
-	return wish != nil && (!equality.Semantic.DeepEqual(wish, last.wish) || last.removed || last.request != d.Request.UID)
+	return wish != nil && (!equality.Semantic.DeepEqual(wish, last.wish) || last.removed() || last.request != d.Request.UID)
 }
 
 // stamps checks a stamp when the API server accepts it.
@@ -68,9 +53,9 @@ func (j *judge) stamps(m *manager, w *workload, value string) {
 		j.once(d)
 	}
 	if d.limit != "" {
-		j.counts[d.limit]++
+		j.excuse(d.limit, w, j.c.now)
 	}
-	w.kicks = kicks{value: value, at: d.Now, by: m, request: d.Request.UID, dates: maps.Clone(d.Facts.Changes), wish: d.Facts.Manual}
+	w.kicks = w.kicks.followedBy(d)
 }
 
 // permitted is I5: every link of the gate allows the stamp, as far as the manager knows.
@@ -130,19 +115,21 @@ func holdsSlot(s *v1alpha1.KickRequestStatus) bool {
 
 // undisturbed checks that no stamp interrupts a rollout that has made progress within the deadline.
 func (j *judge) undisturbed(d *decision) {
-	w, revision, known := d.w, d.w.revisionOf(d.w.spec.id), d.Request.Status.Progress
+	w, revision := d.w, d.w.revisionOf(d.w.spec.id)
 	shrinks := w.status.updated == w.status.replicas && w.status.replicas > w.spec.replicas // Only surplus Pods are left.
 	// Progress shows only when the workload controller writes the status. A clock may be late then, and ahead now.
 	recent := j.c.now.Add(2*tolerance + w.pace.controller - d.rules.deadline())
 	rollback := revision != nil && !revision.createdAt.After(w.changedAt)
 	// KICK counts old Pods while a request is open, and for its own restart only after half a minute.
-	watched := d.Request.Status.OpenSince().Add(tolerance).Before(w.shrunkAt) && w.shrunkAt.Sub(w.kicks.at) > 30*time.Second+tolerance
+	watched := w.openedAt.Add(tolerance).Before(w.shrunkAt) && w.shrunkAt.Sub(w.kicks.at) > 30*time.Second+tolerance
 	regrown := w.progress().Remaining > w.steps.Remaining // A StatefulSet replaces a lost Pod by one of the old template.
+	ailing := countReady(w.live()) < len(w.live())
 	switch {
 	case w.completed || shrinks || w.gaveUp():
+	case ailing && (d.asked() || w.progress().Remaining == 0): // No rollout is going to cure these Pods.
 	case w.leavesAfter(recent):
 		d.object("%s is stamped while an old Pod shuts down", w.key)
-	case w.steppedAt.After(recent) && rollback && (w.steppedAt.Equal(w.changedAt) || known != nil && known.MadeAt.Time.Before(w.changedAt)):
+	case w.steppedAt.After(recent) && rollback:
 		d.limit = intoRollback
 	case w.steppedAt.After(recent), w.shrunkAt.After(recent) && watched && !regrown:
 		d.object("%s is stamped %s after the last new Pod and %s after the last old Pod",
@@ -215,14 +202,14 @@ func (j *judge) caused(d *decision) {
 	if len(d.Step.Status.Causes) == 0 {
 		d.object("%s is stamped, and no cause is named", d.w.key)
 	}
-	lacked := map[deps.Source]bool{} // by Pods that a partition or their strategy has kept, as far as can be told
-	for _, o := range j.c.compare(d.w.live(), d.view) {
-		lacked[o.r.use.source] = lacked[o.r.use.source] || o.unproven()
+	lacked := map[deps.Source]bool{} // by Pods that a partition or their strategy has kept
+	for _, t := range j.c.targets(d.view) {
+		lacked[t.source] = slices.ContainsFunc(d.w.livedLately(), j.mayLookOlder(t))
 	}
 	for _, cause := range d.Step.Status.Causes {
 		name := deps.Source{Kind: cause.Kind, Name: cause.Name}
 		switch {
-		case cause.Kind == v1alpha1.Manual && !d.asked() && !cause.ChangedAt.After(last.at) && !d.w.startedBefore(cause.ChangedAt.Time):
+		case cause.Kind == v1alpha1.Manual && !d.asked() && !cause.ChangedAt.After(last.at) && !slices.ContainsFunc(d.w.livedLately(), createdBy(cause.ChangedAt.Time)):
 			d.object("%s is said to be restarted for %s, whose wish was fulfilled", d.w.key, cause.Name)
 		case cause.Kind == v1alpha1.Manual:
 		case !d.Facts.Changes[name].Equal(cause.ChangedAt.Time):
@@ -232,51 +219,4 @@ func (j *judge) caused(d *decision) {
 			d.object("%s is said to be restarted for %s, which has not changed since the last restart", d.w.key, name)
 		}
 	}
-}
-
-// startedBefore reports whether some container has been running since before an instant.
-func (w *workload) startedBefore(at time.Time) bool {
-	return slices.ContainsFunc(w.live(), func(p *pod) bool {
-		return slices.ContainsFunc(p.containers, func(k *container) bool {
-			return (k.running || k.ended) && inSeconds(k.started).Time.Before(at)
-		})
-	})
-}
-
-// needed checks I1 and I6: a running container lacks a change, or a known limit makes it look so.
-func (j *judge) needed(d *decision) {
-	cause := ""
-	for _, o := range j.c.compare(d.w.live(), d.view) {
-		if o.behind() {
-			return
-		}
-		date := d.Facts.Changes[o.r.use.source]
-		switch {
-		case d.Facts.Evidence.PodsLate && j.c.now.Sub(o.k.started) <= lateBy:
-			cause = lateList
-		case !d.Facts.Evidence.PodsRead && o.k.restarts > 0 && o.k.started.After(d.Facts.Evidence.RunsSince):
-			cause = quietCrash
-		case !o.bound().Before(date):
-		case date.After(o.r.at):
-			cause = datedLate
-		case o.r.use.files() && !o.k.started.Truncate(time.Second).Before(date):
-			cause = oldFiles
-		default:
-			cause = sameSecond
-		}
-	}
-	if cause == "" && (!d.w.completed || !d.Facts.Evidence.Rollout.Complete) {
-		cause = overtaking
-	}
-	if cause == "" && d.Facts.Evidence.PodsLate && j.c.now.Sub(d.w.lostAt) <= lateBy {
-		cause = lateList
-	}
-	lostUnseen := !d.Facts.Evidence.RunsSince.IsZero() && d.w.lostAt.After(d.Facts.Evidence.RunsSince)
-	if cause == "" && !d.Facts.Evidence.PodsRead && (lostUnseen || countReady(d.w.live()) < int(d.w.spec.replicas)) {
-		cause = quietCrash
-	}
-	if cause == "" {
-		d.object("I1, I6: %s is stamped, and every container carries every change", d.w.key)
-	}
-	d.limit = cause
 }

@@ -17,7 +17,7 @@ import (
 // Workloads share a Secret that is rotated and emptied, while Pods fail and leaders die. No stamp follows a canary that has not
 // passed, no stamp takes a budget below its demand, and in the end all Pods are fresh.
 func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
-	met := map[string]bool{}
+	met, all := map[string]bool{}, newTally()
 	rapid.Check(t, func(t *rapid.T) {
 		m := newNeighbours(t)
 		actions := []action{m.rotate, m.rotate, m.emptyForAWhile, m.wait, m.wait, m.wait, m.pace, m.spoil, m.losePod, m.crash, m.kill}
@@ -30,7 +30,9 @@ func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
 			}
 		}
 		m.settle()
+		all.add(m.judge)
 	})
+	all.check(t)
 	for _, reason := range []string{
 		v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonDisruptionBudget, v1alpha1.ReasonMissingSource,
 	} {
@@ -148,6 +150,7 @@ func (m *machine) proceed() {
 		if r := object.(*v1alpha1.KickRequest).DeepCopy(); m.judge.canaries == nil && r.Status.Phase == v1alpha1.PhaseFailed {
 			r.Generation++
 			r.Spec.Proceed = &v1alpha1.Proceed{Stamp: r.Status.CurrentRollout.Stamp, RequestedBy: "alice"}
+			m.c.disturb(0)
 			m.c.put(r)
 		}
 	}

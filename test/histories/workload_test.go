@@ -55,13 +55,28 @@ type workload struct {
 	movedAt     time.Time
 	completed   bool // the present template was rolled out once
 	completedAt time.Time
-	lostAt      time.Time // when a Pod or a container last died
+	stirredAt   time.Time // when something last happened to a Pod
+	syncedAt    time.Time // when the controller last counted the Pods
+	lost        []*pod    // all Pods that were deleted
 	// steps holds the best counts of the present rollout. At steppedAt a new Pod last improved them, and at shrunkAt an old Pod.
 	// leftAt is when an old Pod was last shutting down within its grace period.
 	steps                       rollout.Progress
 	steppedAt, shrunkAt, leftAt time.Time
 	bornFresh                   bool // after all its sources were observed, and nothing has happened since
-	kicks                       kicks
+	dealings
+}
+
+// snapshot is the truth about a workload at one of its versions. A manager that has read the version can know no more.
+type snapshot struct {
+	spec  workloadSpec
+	kicks kicks
+	// storedAt is when the version was written, and steppedAt when a new Pod had last advanced the rollout.
+	storedAt, steppedAt time.Time
+	atRest, gaveUp      bool
+}
+
+func (w *workload) snapshot() snapshot {
+	return snapshot{w.spec, w.kicks, w.c.now, w.steppedAt, w.atRest(), w.gaveUp()}
 }
 
 type workloadSpec struct {
@@ -77,6 +92,10 @@ type pace struct {
 	// controller is the delay of the workload controller, pull the time for an image, and initial the run of an init container.
 	// boot is the time from start to readiness.
 	controller, pull, initial, boot time.Duration
+	// schedule is how long a Pod has no node. create is the time from resolving the environment to the start of the container.
+	schedule, create time.Duration
+	// hook is how long a postStart hook runs, and kill the grace period of a hung container.
+	hook, kill time.Duration
 	// refresh is how long the kubelet takes to look after a Pod again for which it has nothing else to do.
 	refresh time.Duration
 	// stop is how long a Pod shuts down. It is more than its grace on a node that does not answer.
@@ -128,7 +147,7 @@ func (c *cluster) create(key workloadKey, spec workloadSpec, pace pace) *workloa
 // destroy deletes a workload; its Pods, revisions and request go with it.
 func (c *cluster) destroy(w *workload) {
 	for _, p := range w.pods {
-		p.deleted = true
+		p.deleted, p.gone = true, true
 	}
 	c.orphan(w)
 }
@@ -170,7 +189,9 @@ func (w *workload) respec(change func(*workloadSpec)) {
 	if before.id != w.spec.id {
 		w.changedAt, w.completed = w.c.now, false
 		w.steppedAt, w.steps = w.c.now, w.progress()
-		w.kicks.removed = w.kicks.removed || w.spec.id.stamp != w.kicks.value
+		if w.kicks.value != "" && !w.kicks.removed() && w.spec.id.stamp != w.kicks.value {
+			w.kicks.removedAt = w.c.now
+		}
 	}
 	w.moved()
 	w.resync()
@@ -179,117 +200,6 @@ func (w *workload) respec(change func(*workloadSpec)) {
 // moved stores the present state of the workload, unless it was deleted.
 func (w *workload) moved() {
 	if w.c.workloads[w.key] == w {
-		w.c.specAt[w.c.put(w.object())], w.movedAt = w.spec, w.c.now
+		w.c.stateAt[w.c.put(w.object())], w.movedAt = w.snapshot(), w.c.now
 	}
-}
-
-// writeStatus counts the Pods, and tells the watchers if something has changed.
-func (w *workload) writeStatus(present *revision) {
-	live := w.live()
-	status := w.status
-	status.observed = w.generation
-	status.desired, status.replicas = w.spec.replicas, int32(len(live))
-	if w.key.kind == v1alpha1.StatefulSet {
-		status.replicas = int32(len(w.pods)) // Those that are being deleted count, too.
-	}
-	fresh := of(live, present)
-	status.updated, status.ready = int32(len(fresh)), int32(countReady(live))
-	status.terminating, status.misscheduled = 0, 0
-	for _, p := range w.pods {
-		if p.deleted && w.key.kind == v1alpha1.Deployment && w.c.countsTerminating {
-			status.terminating++
-		}
-		if p.ordinal >= int(w.spec.replicas) && w.key.kind == v1alpha1.DaemonSet {
-			status.misscheduled++
-		}
-	}
-	status.currentReplicas = 0
-	for _, p := range live {
-		if p.revision.name == status.currentRevision {
-			status.currentReplicas++
-		}
-	}
-	if status.updated > w.status.updated || status.ready > w.status.ready {
-		status.failedAt = time.Time{}
-	}
-	w.step()
-	if present != nil && w.rolledOut(live, fresh) {
-		if !w.completed {
-			w.completedAt = w.c.now
-		}
-		w.completed, status.failedAt = true, time.Time{}
-	}
-	if status != w.status {
-		w.status = status
-		w.c.judge.tell("%s: %d of %d, %d updated, %d ready, complete %v",
-			w.key, status.replicas, status.desired, status.updated, status.ready, w.completed)
-		w.moved()
-	}
-}
-
-func (w *workload) progress() rollout.Progress {
-	live := w.live()
-	fresh := of(live, w.revisionOf(w.spec.id))
-	return rollout.Progress{Replaced: int32(len(fresh)), Available: int32(countReady(fresh)), Remaining: int32(len(live) - len(fresh))}
-}
-
-// step notes the progress of the rollout.
-func (w *workload) step() {
-	now := w.progress()
-	if now.Replaced > w.steps.Replaced || now.Available > w.steps.Available {
-		w.steppedAt = w.c.now
-	}
-	if now.Remaining < w.steps.Remaining {
-		w.shrunkAt = w.c.now
-	}
-	if w.leavesAfter(w.c.now) {
-		w.leftAt = w.c.now
-	}
-	w.steps = w.steps.Furthest(now)
-}
-
-// leavesAfter reports whether an old Pod is shutting down, with a grace period that ends after the given time.
-func (w *workload) leavesAfter(at time.Time) bool {
-	return slices.ContainsFunc(w.pods, func(p *pod) bool {
-		return p.deleted && p.revision.id != w.spec.id && p.deletedAt.Add(grace).After(at)
-	})
-}
-
-// rolledOut is the truth about the rollout of the present template.
-func (w *workload) rolledOut(live, fresh []*pod) bool {
-	if w.spec.onDelete {
-		return true
-	}
-	return len(live) == int(w.spec.replicas) && len(fresh) >= int(w.spec.replicas-w.spec.partition) && countReady(fresh) == len(fresh)
-}
-
-// live are the Pods that are not being deleted.
-func (w *workload) live() []*pod {
-	var live []*pod
-	for _, p := range w.pods {
-		if !p.deleted {
-			live = append(live, p)
-		}
-	}
-	return live
-}
-
-func of(pods []*pod, r *revision) []*pod {
-	var found []*pod
-	for _, p := range pods {
-		if p.revision == r {
-			found = append(found, p)
-		}
-	}
-	return found
-}
-
-func countReady(pods []*pod) int {
-	n := 0
-	for _, p := range pods {
-		if p.ready {
-			n++
-		}
-	}
-	return n
 }

@@ -1,0 +1,158 @@
+package histories
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+)
+
+// excuse names a limit of docs/limits.md. Only what really happened in the model can earn an excuse, never what KICK concluded from it.
+type excuse string
+
+const (
+	wholeSeconds  excuse = "loss: a first sight has whole seconds"
+	removedUnseen excuse = "loss: the API server did not date the removal of a key"
+	clockLate     excuse = "loss: the clock is late by less than the tolerance"
+	changedBack   excuse = "loss: changed and changed back unseen"
+	emptiedUnseen excuse = "loss: a container started before KICK saw that the Secret was emptied"
+	cameBack      excuse = "loss: an optional source was missing and came back as it was"
+	redeployed    excuse = "loss: a rollback to a revision from the second of the change"
+	stampAhead    excuse = "loss: the stamp is dated ahead of its revision"
+	inherited     excuse = "loss: a workload was made anew around its Pods while KICK was away"
+
+	datedLate    excuse = "extra: dated later than it happened"
+	justLost     excuse = "extra: a Pod was deleted a moment ago, and its workload did not show it"
+	overtaking   excuse = "extra: over a stuck rollout whose template is older than the change"
+	traceless    excuse = "early: an old Pod left before KICK saw it shut down"
+	intoRollback excuse = "early: into a rollback, whose revision is old"
+	seenLate     excuse = "failure: a stamp that a tool removed was missed for half a minute"
+)
+
+// caps says how many cases each limit may excuse for a thousand restarts. A limit that excuses more has begun to hide a fault.
+var caps = map[excuse]int{
+	wholeSeconds: 10, removedUnseen: 10, clockLate: 10, changedBack: 10, emptiedUnseen: 10, cameBack: 10, redeployed: 10, stampAhead: 10,
+	inherited: 10, datedLate: 10, justLost: 10, overtaking: 10, traceless: 10, intoRollback: 10, seenLate: 10,
+}
+
+// byChance is how many cases a limit may excuse beyond its cap, so that a short run does not fail by bad luck.
+const byChance = 3
+
+// excusedCase counts once, however many containers it concerns and however often the judge meets it.
+type excusedCase struct {
+	limit excuse
+	w     *workload
+	at    time.Time
+}
+
+func (j *judge) excuse(limit excuse, w *workload, at time.Time) {
+	if found := (excusedCase{limit, w, at}); !j.excused[found] {
+		j.excused[found] = true
+		j.tell("%s is excused by %q", w.key, limit)
+	}
+}
+
+// tally sums up the histories of a test.
+type tally struct {
+	histories, restarts int
+	excused             map[excuse]int
+}
+
+func newTally() *tally { return &tally{excused: map[excuse]int{}} }
+
+func (all *tally) add(j *judge) {
+	all.histories++
+	all.restarts += j.stamped
+	for found := range j.excused {
+		all.excused[found.limit]++
+	}
+}
+
+// check holds each limit to its cap.
+func (all *tally) check(t *testing.T) {
+	t.Logf("%d histories, %d restarts", all.histories, all.restarts)
+	for _, limit := range slices.Sorted(maps.Keys(all.excused)) {
+		n, most := all.excused[limit], caps[limit]*all.restarts/1000+byChance
+		if t.Logf("%4d of at most %4d: %s", n, most, limit); n > most {
+			t.Errorf("%q excuses %d cases, more than its cap of %d", limit, n, most)
+		}
+	}
+}
+
+// lost reports whether a container lacks a change that KICK had the means to notice.
+func (j *judge) lost(o comparison) bool {
+	if !o.lacking() {
+		return false
+	}
+	limit := j.byDeploy(o)
+	if o.r.version < 0 && !o.at.After(o.r.readAt) {
+		limit = cameBack
+	}
+	for _, s := range j.datingsOf(o.source, o.version) {
+		if limit == "" {
+			limit = j.bySighting(o, s)
+		}
+	}
+	if limit != "" {
+		j.excuse(limit, o.p.w, o.at)
+	}
+	return limit == ""
+}
+
+// bySighting names the limit that hides a change from the read which should have shown it, if any.
+func (j *judge) bySighting(o comparison, s sighting) excuse {
+	history := j.c.history[o.source]
+	datedBefore := !s.written.After(o.p.bound)
+	gone := slices.ContainsFunc(o.keys, func(key string) bool { return history[s.version].data[key] == "" })
+	returned := !s.first() && !o.differs(history[s.previous].data, history[s.version].data)
+	switch {
+	case returned && o.r.version < 0:
+		return cameBack
+	case returned && o.r.version > s.previous:
+		return changedBack
+	case j.emptiedUnseen(o):
+		return emptiedUnseen
+	case s.first() && datedBefore && o.at.Before(s.written.Add(time.Second)):
+		return wholeSeconds
+	case s.first() && gone, o.undated && datedBefore && (s.first() || !s.written.Before(history[s.previous].at)):
+		return removedUnseen
+	case o.undated && !s.clock.After(o.p.bound):
+		return clockLate
+	default:
+		return ""
+	}
+}
+
+// emptiedUnseen reports whether a container started on an emptied Secret before a manager had read that Secret.
+func (j *judge) emptiedUnseen(o comparison) bool {
+	return o.r.version > 0 && len(o.r.data) == 0 && slices.ContainsFunc(j.datingsOf(o.source, o.r.version), func(s sighting) bool {
+		return o.k.started.Before(s.at.Add(tolerance))
+	})
+}
+
+// byDeploy names the limit that makes the workload or the revision of a Pod look younger than a change, if any.
+func (j *judge) byDeploy(o comparison) excuse {
+	w, revision := o.p.w, o.p.revision
+	stamp, _ := time.Parse(time.RFC3339Nano, revision.id.stamp)
+	sameSecond := o.at.Unix() == revision.createdAt.Unix()
+	switch {
+	case o.p.created.Before(w.created) && o.at.Before(w.created.Add(time.Second)) && j.c.startedAfter(w.created):
+		return inherited
+	case sameSecond && w.changedAt.After(o.at):
+		return redeployed
+	case sameSecond && stamp.Unix() == o.at.Unix() && stamp.After(revision.createdAt):
+		return stampAhead
+	default:
+		return ""
+	}
+}
+
+// blind is the longest time without a manager.
+const blind = 30 * time.Minute
+
+// startedAfter reports whether a manager has started soon after an instant, and so may not have seen what happened then.
+func (c *cluster) startedAfter(at time.Time) bool {
+	return slices.ContainsFunc(c.managers, func(m *manager) bool {
+		return m.since.After(at.Add(-tolerance)) && m.since.Before(at.Add(blind))
+	})
+}

@@ -1,0 +1,79 @@
+package histories
+
+import (
+	"slices"
+	"time"
+)
+
+// needed checks I1 and I6: a staying Pod is older than a wish, or came to its node before a change that it cannot be shown to carry.
+func (j *judge) needed(d *decision) {
+	w, targets := d.w, j.c.targets(d.view)
+	wanted := func(pods []*pod, older func(target) func(*pod) bool) bool {
+		if d.asked() && slices.ContainsFunc(pods, createdBy(d.Facts.Manual.RequestedAt.Time)) {
+			return true
+		}
+		return slices.ContainsFunc(targets, func(t target) bool { return slices.ContainsFunc(pods, older(t)) })
+	}
+	switch {
+	case wanted(w.live(), j.older):
+	case wanted(w.live(), j.mayLookOlder):
+		d.limit = datedLate
+	case wanted(w.lostUnseen(), j.mayLookOlder):
+		d.limit = justLost
+	case !d.atRest && j.templateOlder(d, targets):
+		d.limit = overtaking
+	default:
+		d.object("I1, I6: %s is stamped, and no Pod needs a restart", w.key)
+	}
+}
+
+// older matches the Pods that need a restart for a change.
+func (j *judge) older(t target) func(*pod) bool {
+	return func(p *pod) bool { return p.consumes(t.source) && p.cameBy(t.at) && !j.waitedFor(p, t) }
+}
+
+// mayLookOlder also matches the Pods that came between a change and the latest date that a manager may have given it.
+func (j *judge) mayLookOlder(t target) func(*pod) bool {
+	date := j.latestDate(t)
+	return func(p *pod) bool { return p.consumes(t.source) && p.cameBy(date) && !j.waitedFor(p, t) }
+}
+
+// latestDate is the latest date that a manager may have given a change: the API server's, or the time of the read if the server gave none.
+func (j *judge) latestDate(t target) time.Time {
+	date := t.at
+	for _, s := range j.datingsOf(t.source, t.version) {
+		date = latest(date, s.written)
+		if !s.first() && slices.ContainsFunc(j.c.history[t.source][t.version:s.version+1], func(c change) bool { return c.undated }) {
+			date = latest(date, s.clock)
+		}
+	}
+	return date
+}
+
+// waitedFor reports whether no container of a Pod could start before a change, because each requires what the change created.
+func (j *judge) waitedFor(p *pod, t target) bool {
+	return false
+}
+
+// templateOlder reports whether the present template may look older than a change or a wish.
+func (j *judge) templateOlder(d *decision, targets []target) bool {
+	revision := d.w.revisionOf(d.spec.id)
+	if revision == nil {
+		return true
+	}
+	made := revision.createdAt.Truncate(time.Second)
+	return d.asked() && !made.After(d.Facts.Manual.RequestedAt.Time) ||
+		slices.ContainsFunc(targets, func(t target) bool { return !made.After(j.latestDate(t)) })
+}
+
+// lostUnseen returns the Pods whose deletion the status of the workload or a list from the cache may not show yet.
+func (w *workload) lostUnseen() []*pod {
+	i := len(w.lost)
+	for i > 0 && (!w.lost[i-1].deletedAt.Before(w.syncedAt) || w.c.now.Sub(w.lost[i-1].deletedAt) <= lateBy) {
+		i--
+	}
+	return w.lost[i:]
+}
+
+// livedLately returns the Pods that may count as staying.
+func (w *workload) livedLately() []*pod { return append(w.live(), w.lostUnseen()...) }

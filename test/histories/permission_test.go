@@ -1,0 +1,95 @@
+package histories
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// permittedSince returns since when nothing about a workload itself has held its restart back. It returns false if something still does.
+func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (time.Time, bool) {
+	c, since := j.c, calm
+	override := owed.wish != nil && owed.wish.Override
+	switch {
+	case !v.rules.act(), c.denies, w.spec.paused, c.missesSource(w):
+		return since, false
+	case !override && (!v.rules.open(c.now) || !v.rules.reconciled(c.owners[w.key])):
+		return since, false
+	case w.spec.onDelete && w.kicks.value != "" && w.spec.id.stamp == w.kicks.value:
+		return since, false // The stamp is there, and a person replaces the Pods.
+	case v.atRest:
+	case !owed.newerThan(w):
+		return since, false // The rollout is going to bring the change.
+	default:
+		since = w.stuckAt(calm, v.rules)
+	}
+	if !override {
+		since = latest(since, v.rules.openSince(c.now, since))
+	}
+	if owed.wish == nil {
+		quiet := v.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
+		since = latest(since, c.calmSince.Add(quiet), w.restedAt(v.rules))
+	}
+	if w.kicks.removed() {
+		since = latest(since, calm.Add(removalPauses[min(w.kicks.removals, len(removalPauses)-1)]))
+	}
+	return since, true
+}
+
+// removalPauses are the pauses before KICK writes a removed stamp again.
+var removalPauses = []time.Duration{10 * time.Second, 30 * time.Second, 90 * time.Second}
+
+// missesSource reports whether new Pods of a workload would lack a required source or key, or start on an empty Secret.
+func (c *cluster) missesSource(w *workload) bool {
+	return slices.ContainsFunc(shapes[w.spec.id.shape].uses, func(u use) bool {
+		present := c.content(u.source)
+		return !present.serves(u) || u.required() && u.source.Kind == v1alpha1.Secret && len(present.data) == 0
+	})
+}
+
+// restedAt is the latest end of the minimum interval. The interval doubles at most once for each restart, up to an hour.
+func (w *workload) restedAt(r rules) time.Time {
+	interval := r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
+	return w.changedAt.Add(min(interval<<min(w.kicks.count, 8), time.Hour))
+}
+
+// openSince returns when the windows that are open now last opened. It looks no further back than the given time.
+func (r rules) openSince(now, earliest time.Time) time.Time {
+	since := now.Truncate(time.Minute)
+	for since.After(earliest) && now.Sub(since) < 15*time.Minute && r.open(since.Add(-time.Minute)) {
+		since = since.Add(-time.Minute)
+	}
+	return since
+}
+
+// shared reports whether a workload may have to wait for others: for a slot, a budget or a canary.
+func (c *cluster) shared(r rules) bool {
+	return c.budgeted || slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool {
+		return p.Spec.Restart.MaxConcurrent != nil || p.Spec.Restart.Canary > 0
+	})
+}
+
+// unopposed reports whether no other workload can hold a restart back. The others have to be at rest and fresh.
+func (j *judge) unopposed(w *workload, v view) bool {
+	if !j.c.shared(v.rules) {
+		return true
+	}
+	return (v.atRest || !j.c.budgeted) && !slices.ContainsFunc(j.c.sortedWorkloads(), func(other *workload) bool {
+		if other == w {
+			return false
+		}
+		return !other.atRest() || j.anyOlder(other, j.c.truth(other))
+	})
+}
+
+// othersCalm is the last event of the workloads that a restart may have waited for.
+func (j *judge) othersCalm(v view) time.Time {
+	var calm time.Time
+	if j.c.shared(v.rules) {
+		for _, other := range j.c.workloads {
+			calm = latest(calm, other.movedAt, other.stirredAt)
+		}
+	}
+	return calm
+}

@@ -1,0 +1,129 @@
+package histories
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// settle ends a history. The judge checks the cluster as the history left it, and again after all obstacles are gone.
+func (m *machine) settle() {
+	c := m.c
+	m.leaveOneManager()
+	c.pass(time.Hour) // A repair would wake KICK, and so hide a lost wake-up.
+	m.judge.audit()
+	m.judge.report()
+	m.repair()
+	repaired := c.now
+	for i := 0; i < 24 && (i < 2 || m.open() != ""); i++ {
+		c.pass(30 * time.Minute)
+		m.proceed()
+		m.replaceByHand(repaired.Add(3 * time.Minute)) // A manager may date a change as late as it hears of it.
+	}
+	if open := m.open(); open != "" {
+		m.judge.fail("I2: still open after twelve hours: %s", open)
+	}
+	for _, w := range c.sortedWorkloads() {
+		if owed := m.judge.owed(w, c.truth(w)); owed.words != "" {
+			m.judge.fail("I2: %s has settled, and %s", w.key, owed.words)
+		}
+	}
+	m.judge.report()
+	m.idle(c.managers[0])
+	m.judge.report()
+}
+
+// leaveOneManager leaves one healthy manager.
+func (m *machine) leaveOneManager() {
+	c := m.c
+	for len(c.managers) > 1 {
+		c.managers[1].stop()
+	}
+	c.pass(time.Hour) // Killed managers get their successors.
+	for len(c.managers) > 1 {
+		c.managers[1].stop()
+	}
+	if len(c.managers) == 0 { // The last one was killed at a write of that hour.
+		c.startManager(0, 0)
+	}
+	c.managers[0].beforeWrite = nil
+}
+
+// repair removes all that holds restarts back for good. It writes no other object.
+func (m *machine) repair() {
+	c := m.c
+	c.deny(false)
+	for _, object := range c.objects.all("KickPolicy") {
+		spec := object.(*v1alpha1.KickPolicy).Spec
+		if closed := slices.Contains(spec.Schedule.Windows, unreadable); closed || spec.Suspend || spec.DryRun {
+			if spec.Suspend, spec.DryRun = false, false; closed {
+				spec.Schedule.Windows = nil
+			}
+			c.editPolicy(object.GetName(), func(p *v1alpha1.KickPolicySpec) { *p = spec })
+		}
+	}
+	for _, name := range allSources {
+		data := m.fresh("a", "b")
+		maps.Copy(data, c.content(name).data)
+		c.write(name, data)
+	}
+	for _, w := range c.sortedWorkloads() {
+		if w.pace.stuck = false; c.owners[w.key] != inSync {
+			c.reconcile(w.key, inSync)
+		}
+		w.respec(func(s *workloadSpec) { s.paused, s.partition = false, 0 })
+	}
+}
+
+// open names the requests and rollouts that have not ended.
+func (m *machine) open() string {
+	var open []string
+	for _, w := range m.c.sortedWorkloads() {
+		if r := m.c.objects.request(w.key); r != nil && !r.Status.Phase.Terminal() {
+			open = append(open, fmt.Sprintf("%s %s/%s", r.Name, r.Status.Phase, reasonOf(&r.Status)))
+		}
+		if !w.completed {
+			open = append(open, w.key.String())
+		}
+	}
+	return strings.Join(open, ", ")
+}
+
+// replaceByHand deletes the old Pods of workloads with the strategy OnDelete: the Pods of a former template, and the Pods from before
+// the given time while a request is open.
+func (m *machine) replaceByHand(lastChange time.Time) {
+	for _, w := range m.c.sortedWorkloads() {
+		r := m.c.objects.request(w.key)
+		for _, p := range w.live() {
+			awaited := r != nil && !r.Status.Phase.Terminal() && p.created.Before(lastChange)
+			if w.spec.onDelete && (p.revision.id != w.spec.id || awaited) {
+				w.deletePod(p)
+			}
+		}
+	}
+}
+
+// idle checks that KICK writes nothing while nothing happens, however often it reconciles.
+func (m *machine) idle(leader *manager) {
+	reconcileAll := func(then time.Duration) {
+		for _, name := range allSources {
+			leader.changes.Add(sourceKey(name))
+		}
+		for key := range m.c.workloads {
+			leader.restarts.Add(key.queued())
+		}
+		m.c.pass(then)
+	}
+	reconcileAll(9 * time.Hour) // Every request that expires is gone by then.
+	before := m.judge.writes
+	for range 5 {
+		reconcileAll(time.Minute)
+	}
+	if n := m.judge.writes - before; n > 0 {
+		m.judge.fail("%d writes, and nothing has happened", n)
+	}
+}
