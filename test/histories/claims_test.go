@@ -1,6 +1,8 @@
 package histories
 
 import (
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -37,7 +39,7 @@ func (j *judge) claimed(d *decision) {
 		}
 		for _, k := range p.containers {
 			for _, o := range compareRun(p, k, w.claim.targets) {
-				if j.lost(o) {
+				if j.belies(w.claim, o) {
 					j.fail("I2: %s ends with %q, and %s", w.key, w.claim.message, o)
 				}
 			}
@@ -52,8 +54,21 @@ func (j *judge) started(p *pod, k *container) {
 		return
 	}
 	for _, o := range compareRun(p, k, made.targets) {
-		if (o.r.version >= 0 || o.r.readAt.Before(o.at)) && j.lost(o) {
+		if (o.r.version >= 0 || o.r.readAt.Before(o.at)) && j.belies(made, o) {
 			j.fail("I2: %s ended at %s with %q, and now %s", p.w.key, made.at.Format(clockFormat), made.message, o)
 		}
 	}
+}
+
+// belies reports whether a container disproves a claim. A claim has to name a kubelet's copy of an immutable source as its exception.
+func (j *judge) belies(made *claim, o comparison) bool {
+	switch {
+	case !o.lacking() || !o.fromCopy():
+	case strings.Contains(made.message, "immutable"):
+		return false
+	case slices.ContainsFunc(j.datingsOf(o.source, o.r.version+1), sighting.first):
+		j.excuse(sealedUnseen, o.p.w, o.at)
+		return false
+	}
+	return j.lost(o)
 }

@@ -21,6 +21,8 @@ type dealings struct {
 	// openedAt is when the request last opened. It is zero while the request has ended.
 	openedAt time.Time
 	request  types.UID
+	// forgottenAt is when somebody last deleted the request.
+	forgottenAt time.Time
 }
 
 // follow notes when the request of a workload opens.

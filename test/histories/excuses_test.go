@@ -19,6 +19,7 @@ const (
 	cameBack      excuse = "loss: an optional source was missing and came back as it was"
 	redeployed    excuse = "loss: a rollback to a revision from the second of the change"
 	stampAhead    excuse = "loss: the stamp is dated ahead of its revision"
+	sealedUnseen  excuse = "loss: an immutable source was recreated before a first sight"
 	inherited     excuse = "loss: a workload was made anew around its Pods while KICK was away"
 
 	datedLate    excuse = "extra: dated later than it happened"
@@ -26,13 +27,14 @@ const (
 	overtaking   excuse = "extra: over a stuck rollout whose template is older than the change"
 	traceless    excuse = "early: an old Pod left before KICK saw it shut down"
 	intoRollback excuse = "early: into a rollback, whose revision is old"
+	shownOlder   excuse = "status: a Pod was deleted, and the status of its workload does not show it"
 	seenLate     excuse = "failure: a stamp that a tool removed was missed for half a minute"
 )
 
 // caps says how many cases each limit may excuse for a thousand restarts. A limit that excuses more has begun to hide a fault.
 var caps = map[excuse]int{
 	wholeSeconds: 10, removedUnseen: 10, clockLate: 10, changedBack: 10, emptiedUnseen: 10, cameBack: 10, redeployed: 10, stampAhead: 10,
-	inherited: 10, datedLate: 10, justLost: 10, overtaking: 10, traceless: 10, intoRollback: 10, seenLate: 10,
+	inherited: 10, datedLate: 10, justLost: 10, overtaking: 10, traceless: 10, intoRollback: 10, seenLate: 10, sealedUnseen: 10, shownOlder: 10,
 }
 
 // byChance is how many cases a limit may excuse beyond its cap, so that a short run does not fail by bad luck.

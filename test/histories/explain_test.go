@@ -27,8 +27,8 @@ func (j *judge) explained(d *decision) {
 			j.excuse(inherited, d.w, d.w.created)
 			return
 		}
-		if !evidence.PodsRead && len(d.w.lostUnseen()) > 0 {
-			j.excuse(justLost, d.w, d.w.syncedAt)
+		if !evidence.PodsRead && len(d.w.lostSince(d.syncedAt)) > 0 {
+			j.excuse(shownOlder, d.w, d.syncedAt)
 			return
 		}
 		j.fail("%s is explained as %s/%s (stamp %q) and decided as %s/%s (stamp %q)", d.w.key, shown.Status.Phase,

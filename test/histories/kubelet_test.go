@@ -33,6 +33,9 @@ func (p *pod) takeUp() {
 		})
 	}
 	p.startedAt = p.w.c.now
+	for _, name := range s.sources() {
+		p.fetch(name)
+	}
 	p.publish()
 	p.mount()
 }
@@ -47,9 +50,6 @@ func (p *pod) mount() {
 	p.refresh()
 	p.look()
 }
-
-// fetch reads a source for the Pod.
-func (p *pod) fetch(name deps.Source) content { return p.w.c.content(name) }
 
 // refresh brings the files up to date. A required source that is gone leaves the old ones.
 func (p *pod) refresh() {

@@ -64,7 +64,9 @@ func (j *judge) due(w *workload, calm time.Time) (step string, since time.Time) 
 		return "a failure, since its rollout is stuck,", w.stuckAt(calm, v.rules)
 	case owed.words == "":
 		return "", calm
-	case !open && (v.atRest || owed.newerThan(w)):
+	case !open && !v.atRest && (!owed.newerThan(w) || !w.forgottenAt.Before(owed.at)):
+		return "", calm // KICK replaces a deleted request when the rollout is complete.
+	case !open:
 		return "a request, since " + owed.words + ",", calm
 	}
 	if since, permitted := j.permittedSince(w, v, owed, calm); permitted && j.unopposed(w, v) {
@@ -100,7 +102,7 @@ func (j *judge) owed(w *workload, v view) debt {
 	pods := slices.DeleteFunc(w.live(), func(p *pod) bool { return int32(p.ordinal) < w.spec.partition })
 	failed := r != nil && r.Status.Phase == v1alpha1.PhaseFailed && w.failure != nil && (w.kicks.removed() || !v.atRest)
 	for _, o := range j.c.compare(pods, v) {
-		if !(failed && w.failure.covers(o.target)) && o.at.After(owed.at) && j.lost(o) {
+		if !(failed && w.failure.covers(o.target)) && o.at.After(owed.at) && !o.fromCopy() && j.lost(o) {
 			owed = debt{words: o.String(), at: o.at}
 		}
 	}

@@ -29,13 +29,13 @@ func (j *judge) needed(d *decision) {
 
 // older matches the Pods that need a restart for a change.
 func (j *judge) older(t target) func(*pod) bool {
-	return func(p *pod) bool { return p.consumes(t.source) && p.cameBy(t.at) && !j.waitedFor(p, t) }
+	return func(p *pod) bool { return p.consumes(t.source) && p.cameBy(t.at) && !j.exempt(p, t) }
 }
 
 // mayLookOlder also matches the Pods that came between a change and the latest date that a manager may have given it.
 func (j *judge) mayLookOlder(t target) func(*pod) bool {
 	date := j.latestDate(t)
-	return func(p *pod) bool { return p.consumes(t.source) && p.cameBy(date) && !j.waitedFor(p, t) }
+	return func(p *pod) bool { return p.consumes(t.source) && p.cameBy(date) && !j.exempt(p, t) }
 }
 
 // latestDate is the latest date that a manager may have given a change: the API server's, or the time of the read if the server gave none.
@@ -48,11 +48,6 @@ func (j *judge) latestDate(t target) time.Time {
 		}
 	}
 	return date
-}
-
-// waitedFor reports whether no container of a Pod could start before a change, because each requires what the change created.
-func (j *judge) waitedFor(p *pod, t target) bool {
-	return false
 }
 
 // templateOlder reports whether the present template may look older than a change or a wish.
@@ -68,11 +63,15 @@ func (j *judge) templateOlder(d *decision, targets []target) bool {
 
 // lostUnseen returns the Pods whose deletion the status of the workload or a list from the cache may not show yet.
 func (w *workload) lostUnseen() []*pod {
-	i := len(w.lost)
-	for i > 0 && (!w.lost[i-1].deletedAt.Before(w.syncedAt) || w.c.now.Sub(w.lost[i-1].deletedAt) <= lateBy) {
-		i--
+	if lately := w.c.now.Add(-lateBy); lately.Before(w.syncedAt) {
+		return w.lostSince(lately)
 	}
-	return w.lost[i:]
+	return w.lostSince(w.syncedAt)
+}
+
+func (w *workload) lostSince(at time.Time) []*pod {
+	first, _ := slices.BinarySearchFunc(w.lost, at, func(p *pod, at time.Time) int { return p.deletedAt.Compare(at) })
+	return w.lost[first:]
 }
 
 // livedLately returns the Pods that may count as staying.

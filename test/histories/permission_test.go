@@ -79,7 +79,8 @@ func (j *judge) unopposed(w *workload, v view) bool {
 		if other == w {
 			return false
 		}
-		return !other.atRest() || j.anyOlder(other, j.c.truth(other))
+		unproven := other.kicks.value != "" && (other.spec.replicas == 0 || other.failure != nil) // as a canary
+		return unproven || !other.atRest() || j.anyOlder(other, j.c.truth(other))
 	})
 }
 

@@ -27,6 +27,8 @@ type pod struct {
 
 	volumes    map[deps.Source]content
 	containers []*container
+	// kept holds the immutable sources that the kubelet keeps for the Pod.
+	kept map[deps.Source]content
 	// published is what the kubelet has last told the API server about the containers. The kubelet replaces the slice as a whole.
 	published []run
 
@@ -83,7 +85,7 @@ func (p *pod) after(d time.Duration, do func()) {
 func (p *pod) stir() { p.w.unkept, p.w.stirredAt = true, p.w.c.now }
 
 func (w *workload) createPod(r *revision, ordinal int) {
-	p := &pod{w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now}
+	p := &pod{w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now, kept: map[deps.Source]content{}}
 	w.pods = append(w.pods, p)
 	p.stir()
 	p.after(w.pace.schedule, p.bind)
@@ -125,10 +127,8 @@ func (p *pod) cameBy(at time.Time) bool {
 	return !p.bound.IsZero() && !p.bound.Truncate(time.Second).After(at)
 }
 
-// consumes reports whether a container of the Pod reads a source.
-func (p *pod) consumes(name deps.Source) bool {
-	return slices.ContainsFunc(p.shape().uses, func(u use) bool { return u.source == name && u.way != unmounted })
-}
+// consumes reports whether the Pod's spec names a source.
+func (p *pod) consumes(name deps.Source) bool { return len(p.shape().usesOf(name)) > 0 }
 
 // setReady changes the readiness, which reaches the API server also during a sync.
 func (p *pod) setReady(ready bool) {

@@ -242,7 +242,7 @@ func TestNoStampPassesAClosedGate(t *testing.T) {
 		"suspended": policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = true }),
 		"dry run":   policy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true }),
 		"closed windows": policy(func(p *v1alpha1.KickPolicySpec) {
-			p.Schedule.Windows = []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 3 * * *", Duration: "1h"}}
+			p.Schedule.Windows = []v1alpha1.Window{nightly}
 		}),
 		"unreadable windows": policy(func(p *v1alpha1.KickPolicySpec) { p.Schedule.Windows = []v1alpha1.Window{unreadable} }),
 		"paused":             func(s *scene) { s.w.respec(func(spec *workloadSpec) { spec.paused = true }) },

@@ -60,6 +60,7 @@ func newMachine(t *rapid.T) *machine {
 	m := &machine{judge: c.judge, c: c}
 	m.c.countsTerminating = rapid.Bool().Draw(t, "Pods that shut down are counted")
 	m.c.now = noon.Add(time.Duration(rapid.IntRange(0, 999).Draw(t, "start")) * time.Millisecond)
+	c.sealed[mail] = oneIn(t, "immutable", 5)
 	for _, name := range allSources {
 		if keys := oneOf(t, "first keys", "ab", "ab", "ab", "ab", "ab", "ab", "b", ""); keys != "" { // A source or a key may come late.
 			m.c.write(name, m.fresh(strings.Split(keys, "")...))

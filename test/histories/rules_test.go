@@ -15,6 +15,7 @@ import (
 var (
 	allowFour  = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "*/10 * * * *", Duration: "4m"}
 	denyFive   = v1alpha1.Window{Kind: v1alpha1.WindowDeny, Cron: "*/15 * * * *", Duration: "5m"}
+	nightly    = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "0 3 * * *", Duration: "1h"}
 	unreadable = v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: "always", Duration: "1h"}
 )
 
@@ -26,6 +27,8 @@ func open(s v1alpha1.Schedule, at time.Time) bool {
 		switch {
 		case w == unreadable:
 			return false
+		case w == nightly:
+			allowing, allowed = true, at.UTC().Hour() == 3
 		case w.Kind == v1alpha1.WindowAllow:
 			allowing, allowed = true, minute%10 < 4
 		default:

@@ -51,6 +51,8 @@ type cluster struct {
 	stateAt   map[string]snapshot
 	// removedAt is when each source was last deleted.
 	removedAt map[deps.Source]time.Time
+	// sealed holds the sources that are immutable.
+	sealed map[deps.Source]bool
 	// ruledAt is when a policy was last written. From calmSince on, nothing has given the managers new work or kept them from it.
 	ruledAt, calmSince time.Time
 
@@ -71,7 +73,7 @@ func newCluster(t reporter, seed uint64) *cluster {
 		now: noon, chance: rand.New(rand.NewPCG(seed, 0)), ttl: 3 * time.Hour, objects: store{},
 		sources: map[deps.Source]*source{}, history: map[deps.Source][]change{}, removedAt: map[deps.Source]time.Time{},
 		workloads: map[workloadKey]*workload{}, owners: map[workloadKey]reconciling{},
-		contentAt: map[string]int{}, stateAt: map[string]snapshot{},
+		contentAt: map[string]int{}, stateAt: map[string]snapshot{}, sealed: map[deps.Source]bool{},
 	}
 	c.judge = newJudge(t, c)
 	return c

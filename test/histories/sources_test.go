@@ -66,8 +66,11 @@ func (c content) serves(u use) bool {
 	return key == "" || c.data[key] != ""
 }
 
-// write gives a source new content. Whoever writes it owns its content.
+// write gives a source new content. Whoever writes it owns its content. An immutable source has to be made anew.
 func (c *cluster) write(name deps.Source, data map[string]string) {
+	if c.sealed[name] && c.sources[name] != nil && !maps.Equal(c.sources[name].data, data) {
+		c.remove(name)
+	}
 	present := c.sources[name]
 	if present == nil {
 		present = &source{uid: types.UID(c.id()), created: c.second(), written: c.second(), labels: map[string]string{"tier": "db"}}
@@ -137,13 +140,13 @@ func (c *cluster) sourceMoved(name deps.Source, s *source) {
 		Namespace: namespace, Name: name.Name, UID: s.uid, Labels: s.labels, CreationTimestamp: inSeconds(s.created),
 		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "editor", Time: new(inSeconds(s.written))}},
 	}
-	var object client.Object = &corev1.ConfigMap{ObjectMeta: meta, Data: s.data}
+	var object client.Object = &corev1.ConfigMap{ObjectMeta: meta, Data: s.data, Immutable: new(c.sealed[name])}
 	if name.Kind == v1alpha1.Secret {
 		data := map[string][]byte{}
 		for key, value := range s.data {
 			data[key] = []byte(value)
 		}
-		object = &corev1.Secret{ObjectMeta: meta, Data: data}
+		object = &corev1.Secret{ObjectMeta: meta, Data: data, Immutable: new(c.sealed[name])}
 	}
 	c.contentAt[c.put(object)] = c.content(name).version
 	c.scheduleRefresh()

@@ -70,13 +70,13 @@ type workload struct {
 type snapshot struct {
 	spec  workloadSpec
 	kicks kicks
-	// storedAt is when the version was written, and steppedAt when a new Pod had last advanced the rollout.
-	storedAt, steppedAt time.Time
+	// syncedAt is when the controller had last counted the Pods, and steppedAt when a new Pod had last advanced the rollout.
+	syncedAt, steppedAt time.Time
 	atRest, gaveUp      bool
 }
 
 func (w *workload) snapshot() snapshot {
-	return snapshot{w.spec, w.kicks, w.c.now, w.steppedAt, w.atRest(), w.gaveUp()}
+	return snapshot{w.spec, w.kicks, w.syncedAt, w.steppedAt, w.atRest(), w.gaveUp()}
 }
 
 type workloadSpec struct {

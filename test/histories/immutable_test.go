@@ -1,0 +1,26 @@
+package histories
+
+import "github.com/kick-dev/kick/internal/core/deps"
+
+// fetch reads a source for the Pod. The kubelet reads an immutable source once, and serves that copy while a Pod of its node uses the name.
+func (p *pod) fetch(name deps.Source) content {
+	c := p.w.c
+	found := c.content(name)
+	if !c.sealed[name] {
+		return found
+	}
+	for _, w := range c.sortedWorkloads() {
+		for _, neighbour := range w.pods {
+			if kept, keeps := neighbour.kept[name]; keeps && neighbour.ordinal == p.ordinal {
+				found = kept
+			}
+		}
+	}
+	if found.version >= 0 {
+		p.kept[name] = found
+	}
+	return found
+}
+
+// fromCopy reports whether a Pod came after a change, and still got content that its kubelet had read before. No restart helps then.
+func (o comparison) fromCopy() bool { return !o.p.bound.Before(o.at) && o.r.readAt.Before(o.at) }
