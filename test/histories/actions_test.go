@@ -228,7 +228,7 @@ func (m *machine) relabelWorkload(t *rapid.T) func() {
 	w := m.workload(t)
 	labels := map[string]string{"app": oneOf(t, "app", "web", "web", "other")}
 	return func() {
-		w.labels, w.bornFresh = labels, false
+		w.labels, w.bornFresh, w.rescopedAt = labels, false, m.c.now
 		w.moved()
 	}
 }

@@ -51,6 +51,19 @@ func (r reader) List(ctx context.Context, list client.ObjectList, options ...cli
 	return r.m.send(r.m.beforeRead, func() error { return r.m.c.List(ctx, list, options...) })
 }
 
+// Await implements restarts.Departures. A watch from an older version also shows a Pod that has gone since.
+func (m *manager) Await(_ context.Context, name types.NamespacedName, _ string, gone func()) {
+	for _, w := range m.c.workloads {
+		for _, p := range w.pods {
+			if p.name == name.Name {
+				p.watches[m] = gone
+				return
+			}
+		}
+	}
+	m.hear("Pod", gone)
+}
+
 // writer is the client of a manager: it reads from the cache and writes to the API server. Any other method panics.
 type writer struct {
 	client.Client

@@ -21,8 +21,8 @@ type dealings struct {
 	// openedAt is when the request last opened. It is zero while the request has ended.
 	openedAt time.Time
 	request  types.UID
-	// forgottenAt is when somebody last deleted the request.
-	forgottenAt time.Time
+	// rescopedAt is when somebody last deleted the request, or may have brought the workload or one of its sources under a policy.
+	rescopedAt time.Time
 }
 
 // follow notes when the request of a workload opens.

@@ -28,13 +28,14 @@ const (
 	traceless    excuse = "early: an old Pod left before KICK saw it shut down"
 	intoRollback excuse = "early: into a rollback, whose revision is old"
 	shownOlder   excuse = "status: a Pod was deleted, and the status of its workload does not show it"
+	unrequested excuse = "late: a workload without a request gets one only when its rollout is complete"
 	seenLate     excuse = "failure: a stamp that a tool removed was missed for half a minute"
 )
 
 // caps says how many cases each limit may excuse for a thousand restarts. A limit that excuses more has begun to hide a fault.
 var caps = map[excuse]int{
 	wholeSeconds: 10, removedUnseen: 10, clockLate: 10, changedBack: 10, emptiedUnseen: 10, cameBack: 10, redeployed: 10, stampAhead: 10,
-	inherited: 10, datedLate: 10, justLost: 10, overtaking: 10, traceless: 10, intoRollback: 10, seenLate: 10, sealedUnseen: 10, shownOlder: 10,
+	inherited: 10, datedLate: 10, justLost: 10, overtaking: 10, traceless: 10, intoRollback: 10, seenLate: 10, unrequested: 10, sealedUnseen: 10, shownOlder: 10,
 }
 
 // byChance is how many cases a limit may excuse beyond its cap, so that a short run does not fail by bad luck.

@@ -92,7 +92,7 @@ func (j *judge) sourceChanged(name deps.Source) {
 // scopeChanged notes that any workload may now get a request.
 func (j *judge) scopeChanged() {
 	for _, w := range j.c.workloads {
-		w.bornFresh = false
+		w.bornFresh, w.rescopedAt = false, j.c.now
 	}
 }
 

@@ -64,8 +64,11 @@ func (j *judge) due(w *workload, calm time.Time) (step string, since time.Time) 
 		return "a failure, since its rollout is stuck,", w.stuckAt(calm, v.rules)
 	case owed.words == "":
 		return "", calm
-	case !open && !v.atRest && (!owed.newerThan(w) || !w.forgottenAt.Before(owed.at)):
-		return "", calm // KICK replaces a deleted request when the rollout is complete.
+	case !open && !v.atRest && !owed.newerThan(w):
+		return "", calm // The rollout is going to bring the change.
+	case !open && !v.atRest && w.rescopedAt.Add(j.c.managers[0].grace()).After(owed.at):
+		j.excuse(unrequested, w, w.rescopedAt)
+		return "", calm
 	case !open:
 		return "a request, since " + owed.words + ",", calm
 	}

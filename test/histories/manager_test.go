@@ -93,7 +93,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	m.clock.AskWith(func(context.Context) error { return m.send(nil, func() error { return nil }) })
 	m.hearDate()
 	kick := must(controllers.New(controllers.Cluster{
-		Client: writer{m: m}, Live: reader{m}, Recorder: c.judge, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c,
+		Client: writer{m: m}, Live: reader{m}, Recorder: c.judge, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, Departures: m,
 		Clock:   virtualClock{now: func() time.Time { return c.now }}, // A monotonic clock has no skew.
 		Decided: func(d restarts.Decision) { c.judge.decided(m, d) },
 	}, controllers.Options{

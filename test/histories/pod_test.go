@@ -21,6 +21,8 @@ type pod struct {
 	// deleted Pods run on until they are gone.
 	deleted, gone bool
 	deletedAt     time.Time
+	// watches holds what each manager does when the Pod is gone.
+	watches map[*manager]func()
 	// readyAt is when ready last changed.
 	ready   bool
 	readyAt time.Time
@@ -85,7 +87,7 @@ func (p *pod) after(d time.Duration, do func()) {
 func (p *pod) stir() { p.w.unkept, p.w.stirredAt = true, p.w.c.now }
 
 func (w *workload) createPod(r *revision, ordinal int) {
-	p := &pod{w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now, kept: map[deps.Source]content{}}
+	p := &pod{w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now, kept: map[deps.Source]content{}, watches: map[*manager]func(){}}
 	w.pods = append(w.pods, p)
 	p.stir()
 	p.after(w.pace.schedule, p.bind)
@@ -120,6 +122,11 @@ func (p *pod) vanish() {
 	p.gone, w.pods = true, slices.DeleteFunc(w.pods, func(other *pod) bool { return other == p })
 	p.stir()
 	w.resync()
+	for _, m := range w.c.managers {
+		if gone := p.watches[m]; gone != nil {
+			m.hear("Pod", gone)
+		}
+	}
 }
 
 // cameBy reports whether the Pod came to its node before an instant or in its second.

@@ -19,6 +19,7 @@ type sighting struct {
 	// old is the manager's record before the read, or nil.
 	old *observation.Record
 	// written is the date that the API server shows. at is the true time of the read, and clock the manager's.
+	// A manager knows that the time is no earlier than the date of the answer.
 	written, at, clock time.Time
 	// version is the content that was read, and previous the content that the manager knew before, -1 for none.
 	version, previous int
@@ -43,7 +44,7 @@ func (j *judge) reads(m *manager, at address) {
 	}
 	s := sighting{
 		name: name, resourceVersion: j.c.objects[at].GetResourceVersion(), old: m.ledger.Get(sourceKey(name)),
-		written: present.written, at: j.c.now, clock: m.clock.Now(), version: j.c.content(name).version, previous: -1,
+		written: present.written, at: j.c.now, clock: latest(m.clock.Now(), j.c.second().Add(time.Microsecond)), version: j.c.content(name).version, previous: -1,
 	}
 	if s.old != nil {
 		s.previous = j.c.contentAt[s.old.ResourceVersion]

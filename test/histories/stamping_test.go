@@ -25,7 +25,12 @@ func (j *judge) weigh(d *decision) {
 	j.needed(d)
 }
 
-func (d *decision) object(format string, args ...any) { d.objection = fmt.Sprintf(format, args...) }
+// object keeps the first objection.
+func (d *decision) object(format string, args ...any) {
+	if d.objection == "" {
+		d.objection = fmt.Sprintf(format, args...)
+	}
+}
 
 // asked reports whether a person's wish for a restart is open. Removing the stamp that answered a wish opens the wish again.
 func (d *decision) asked() bool {

@@ -15,7 +15,7 @@ func (m *machine) forgetRequest(t *rapid.T) func() {
 		m.judge.tell("the request of %s is deleted", key)
 		m.c.disturb(0)
 		m.c.drop(requestAddress(key))
-		m.c.workloads[key].forgottenAt = m.c.now
+		m.c.workloads[key].rescopedAt = m.c.now
 	}
 }
 
