@@ -7,8 +7,9 @@
 //	agenda      virtual time
 //	server      the API server: stored objects, versions, watches
 //	sources     Secrets and ConfigMaps, with all their past content
-//	workload    workloads and their status; rolling has their controllers, objects their API form
-//	kubelet     Pods, and what their containers read
+//	workload    workloads; rolling has their controllers, progress their status, objects their API form
+//	pod         Pods, from their binding to their end; podobjects has their API form
+//	kubelet     syncs, and what containers read; immutable has the kubelet's copy of an immutable source
 //	shape       Pod templates
 //	owner       Flux
 //
@@ -17,17 +18,24 @@
 //	manager     one process: caches, queues and clocks around the real controllers
 //	client      its requests, before each of which it may stall or die
 //
-// The judge, which reads policies by rules and containers by staleness:
+// The judge reads policies by rules and containers by staleness. It remembers KICK's work in dealings.
 //
 //	records     checks the ledger
 //	outcome     checks every decision; explain compares it with what the plugin shows
-//	stamping    checks every stamp
+//	stamping    checks every stamp; need and exempt say whether a Pod called for it
+//	claims      checks that every Pod carries a change when KICK says so, and afterwards
+//	failures    checks every failure by its reason
+//	lateness    checks that no step is overdue; permission says since when a restart may run
+//	excuses     lists the known limits, each with a cap
 //
 // The tests:
 //
 //	promises    a story for each promise
+//	node        stories that were seen on a real node
+//	canaries    stories of canaries
 //	leaders     two leaders whose requests overtake each other
-//	random      random histories, made of actions
+//	random      random histories, made of actions, wishes and mishaps; settle ends them
+//	together    random histories of workloads that share a canary or a budget
 //
 // `make soak-model` runs many more histories. The flags -rapid.checks, -rapid.steps and -rapid.seed set how many, how long and which.
 package histories

@@ -28,7 +28,7 @@ const (
 	traceless    excuse = "early: an old Pod left before KICK saw it shut down"
 	intoRollback excuse = "early: into a rollback, whose revision is old"
 	shownOlder   excuse = "status: a Pod was deleted, and the status of its workload does not show it"
-	unrequested excuse = "late: a workload without a request gets one only when its rollout is complete"
+	unrequested  excuse = "late: a workload without a request gets one only when its rollout is complete"
 	seenLate     excuse = "failure: a stamp that a tool removed was missed for half a minute"
 )
 

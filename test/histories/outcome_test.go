@@ -60,6 +60,9 @@ func (j *judge) repeatable(d *decision) {
 	if again.Need != request.NeedNothing || overtakes || sameInstant || inherits {
 		return // Over a rollout that is stuck the start of KICK's own counts first, and the age of the revision afterwards.
 	}
+	if d.Step.Status.Gate != nil {
+		again.Status.Progress = d.Step.Status.Progress // The gate's message hides the progress, so the next step may record it.
+	}
 	if !equality.Semantic.DeepEqual(d.Step.Status, again.Status) {
 		j.fail("a repeated step of %s decides otherwise (-first +second):\n%s", d.w.key, cmp.Diff(d.Step.Status, again.Status))
 	}
