@@ -126,10 +126,13 @@ func (j *judge) bySighting(o comparison, s sighting) excuse {
 	}
 }
 
-// emptiedUnseen reports whether a container started on an emptied Secret before a manager had read that Secret.
+// emptiedUnseen reports whether a container started on an emptied Secret before a manager had read it, and the former content returned.
 func (j *judge) emptiedUnseen(o comparison) bool {
-	return o.r.version > 0 && len(o.r.data) == 0 && slices.ContainsFunc(j.datingsOf(o.source, o.r.version), func(s sighting) bool {
-		return o.k.started.Before(s.at.Add(tolerance))
+	if o.r.version <= 0 || len(o.r.data) > 0 || !maps.Equal(j.c.history[o.source][o.r.version-1].data, o.data) {
+		return false
+	}
+	return slices.ContainsFunc(j.datingsOf(o.source, o.r.version), func(s sighting) bool {
+		return !s.first() && o.k.started.Before(s.at.Add(tolerance))
 	})
 }
 

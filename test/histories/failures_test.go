@@ -66,7 +66,7 @@ func (j *judge) againstDeadline(d *decision) string {
 		return "it was stamped only " + j.c.now.Sub(d.kicks.writtenAt).String() + " ago"
 	case d.steppedAt.After(recent.Add(d.w.pace.controller)):
 		return "its rollout made progress " + j.c.now.Sub(d.steppedAt).String() + " ago"
-	case d.w.leavesAfter(recent):
+	case d.spec.id == d.w.spec.id && d.w.leavesAfter(recent):
 		return "an old Pod shuts down"
 	default:
 		return ""

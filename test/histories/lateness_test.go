@@ -38,7 +38,10 @@ func (j *judge) audit() {
 		if !calm.Before(limit) {
 			continue
 		}
-		if step, since := j.due(w, calm); step != "" && since.Before(limit) {
+		if step, since := j.due(w, calm, comparison.lacking); step == "" || !since.Before(limit) {
+			continue // An excuse counts only where KICK needs it.
+		}
+		if step, since := j.due(w, calm, j.lost); step != "" && since.Before(limit) {
 			j.fail("I2: %s has been due for %s since %s; its request is %s", w.key, step, since.Format(clockFormat), c.describeRequest(w))
 		}
 	}
@@ -53,10 +56,10 @@ func (c *cluster) describeRequest(w *workload) string {
 }
 
 // due names the step that KICK has to take for a workload, and since when. The name is empty if KICK may wait.
-func (j *judge) due(w *workload, calm time.Time) (step string, since time.Time) {
+func (j *judge) due(w *workload, calm time.Time, lacks func(comparison) bool) (step string, since time.Time) {
 	v, r := j.c.truth(w), j.c.objects.request(w.key)
 	open := r != nil && !r.Status.Phase.Terminal()
-	owed := j.owed(w, v)
+	owed := j.owed(w, v, lacks)
 	switch {
 	case open && v.atRest && !j.anyOlder(w, v):
 		return "the end of its request, since all old Pods are gone,", calm
@@ -99,13 +102,13 @@ func (w *workload) revised(at time.Time) bool {
 }
 
 // owed finds the debt of a workload. KICK owes nothing to Pods below a partition, or for a restart that has failed and was taken back.
-func (j *judge) owed(w *workload, v view) debt {
+func (j *judge) owed(w *workload, v view, lacks func(comparison) bool) debt {
 	var owed debt
 	r := j.c.objects.request(w.key)
 	pods := slices.DeleteFunc(w.live(), func(p *pod) bool { return int32(p.ordinal) < w.spec.partition })
 	failed := r != nil && r.Status.Phase == v1alpha1.PhaseFailed && w.failure != nil && (w.kicks.removed() || !v.atRest)
 	for _, o := range j.c.compare(pods, v) {
-		if !(failed && w.failure.covers(o.target)) && o.at.After(owed.at) && !o.fromCopy() && j.lost(o) {
+		if !(failed && w.failure.covers(o.target)) && o.at.After(owed.at) && !o.fromCopy() && lacks(o) {
 			owed = debt{words: o.String(), at: o.at}
 		}
 	}

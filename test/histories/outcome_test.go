@@ -2,6 +2,7 @@ package histories
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/google/go-cmp/cmp"
@@ -60,8 +61,8 @@ func (j *judge) repeatable(d *decision) {
 	if again.Need != request.NeedNothing || overtakes || sameInstant || inherits {
 		return // Over a rollout that is stuck the start of KICK's own counts first, and the age of the revision afterwards.
 	}
-	if d.Step.Status.Gate != nil {
-		again.Status.Progress = d.Step.Status.Progress // The gate's message hides the progress, so the next step may record it.
+	if reasonOf(&d.Step.Status) != reasonOf(&d.Request.Status) {
+		again.Status.Progress = d.Step.Status.Progress // A new message hides the progress, so the next step may record it.
 	}
 	if !equality.Semantic.DeepEqual(d.Step.Status, again.Status) {
 		j.fail("a repeated step of %s decides otherwise (-first +second):\n%s", d.w.key, cmp.Diff(d.Step.Status, again.Status))
@@ -124,7 +125,8 @@ func (j *judge) chronicled(s *v1alpha1.KickRequestStatus) {
 func (j *judge) ended(d *decision) {
 	switch reason := reasonOf(&d.Step.Status); {
 	case reason == v1alpha1.ReasonNotManaged:
-		if len(j.c.targets(d.view)) > 0 {
+		// A key that is absent may have no date.
+		if slices.ContainsFunc(j.c.targets(d.view), func(t target) bool { return t.keys == nil || len(part(t.data, t.keys)) > 0 }) {
 			j.fail("%s is managed and ends in %s", d.w.key, reason)
 		}
 		d.w.wish = nil

@@ -84,13 +84,16 @@ func (j *judge) unopposed(w *workload, v view) bool {
 	})
 }
 
-// othersCalm is the last event of the workloads that a restart may have waited for.
+// othersCalm is when KICK knows of the last event of the workloads that a restart may have waited for.
 func (j *judge) othersCalm(v view) time.Time {
 	var calm time.Time
 	if j.c.shared(v.rules) {
 		for _, other := range j.c.workloads {
 			calm = latest(calm, other.movedAt, other.stirredAt)
 		}
+	}
+	if j.c.budgeted {
+		return calm.Add(time.Minute) // KICK lists the Pods under a budget once a minute.
 	}
 	return calm
 }

@@ -28,7 +28,7 @@ func (m *machine) settle() {
 		m.judge.fail("I2: still open after twelve hours: %s", open)
 	}
 	for _, w := range c.sortedWorkloads() {
-		if owed := m.judge.owed(w, c.truth(w)); owed.words != "" {
+		if owed := m.judge.owed(w, c.truth(w), m.judge.lost); owed.words != "" {
 			m.judge.fail("I2: %s has settled, and %s", w.key, owed.words)
 		}
 	}
