@@ -24,7 +24,7 @@ const (
 
 	datedLate    excuse = "extra: dated later than it happened"
 	justLost     excuse = "extra: a Pod was deleted a moment ago, and its workload did not show it"
-	overtaking   excuse = "extra: over a stuck rollout whose template is older than the change"
+	overtaking   excuse = "extra: over KICK's own stuck rollout, whose template is older than the change"
 	traceless    excuse = "early: an old Pod left before KICK saw it shut down"
 	intoRollback excuse = "early: into a rollback, whose revision is old"
 	shownOlder   excuse = "status: a Pod was deleted, and the status of its workload does not show it"
@@ -117,7 +117,7 @@ func (j *judge) bySighting(o comparison, s sighting) excuse {
 		return emptiedUnseen
 	case s.first() && datedBefore && o.at.Before(s.written.Add(time.Second)):
 		return wholeSeconds
-	case s.first() && gone, o.undated && datedBefore && (s.first() || !s.written.Before(history[s.previous].at)):
+	case s.first() && gone, o.undated && datedBefore && (s.first() || s.written.After(history[s.previous].at)):
 		return removedUnseen
 	case o.undated && !s.clock.After(o.p.bound):
 		return clockLate

@@ -20,7 +20,7 @@ func (j *judge) needed(d *decision) {
 		d.limit = datedLate
 	case wanted(w.lostUnseen(), j.mayLookOlder):
 		d.limit = justLost
-	case !d.atRest && j.templateOlder(d, targets):
+	case !d.atRest && d.kicks.value != "" && d.spec.id.stamp == d.kicks.value && j.templateOlder(d, targets):
 		d.limit = overtaking
 	default:
 		d.object("I1, I6: %s is stamped, and no Pod needs a restart", w.key)

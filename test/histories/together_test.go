@@ -63,6 +63,7 @@ func newNeighbours(t *rapid.T) *machine {
 		}
 	})
 	c.startManager(drawLatency(t), 0)
+	c.pass(time.Second) // A first sight cannot date the emptying of a Secret.
 	return m
 }
 
