@@ -34,7 +34,11 @@ func (j *judge) claimed(d *decision) {
 		if !w.claim.concerns(p) {
 			continue
 		}
-		if asked.concerns(p) && !(w.inherits() && j.c.startedAfter(w.created)) {
+		switch {
+		case !asked.concerns(p) || len(d.rules) == 0: // Without a policy KICK grants no wish.
+		case p.created.Before(w.created) && asked.RequestedAt.Time.Before(w.created.Add(time.Second)) && j.c.startedAfter(w.created):
+			j.excuse(inherited, w, asked.madeAt)
+		default:
 			j.fail("%s ends with %q, and Pod %s is older than the restart by hand", w.key, w.claim.message, p.name)
 		}
 		for _, k := range p.containers {

@@ -27,7 +27,8 @@ func (j *judge) explained(d *decision) {
 			j.excuse(inherited, d.w, d.w.created)
 			return
 		}
-		if !evidence.PodsRead && len(d.w.lostSince(d.syncedAt)) > 0 {
+		// The loss of a Pod that was not ready may leave the rollout as it was.
+		if !evidence.PodsRead && len(d.w.lostSince(d.syncedAt.Add(-d.w.pace.controller))) > 0 {
 			j.excuse(shownOlder, d.w, d.syncedAt)
 			return
 		}

@@ -22,5 +22,8 @@ func (p *pod) fetch(name deps.Source) content {
 	return found
 }
 
-// fromCopy reports whether a Pod came after a change, and still got content that its kubelet had read before. No restart helps then.
-func (o comparison) fromCopy() bool { return !o.p.bound.Before(o.at) && o.r.readAt.Before(o.at) }
+// fromCopy reports whether a container got content that was outdated when its Pod came to the node. No restart helps then.
+func (o comparison) fromCopy() bool {
+	history, next := o.p.w.c.history[o.source], o.r.version+1
+	return o.r.version >= 0 && next < len(history) && !history[next].at.After(o.p.bound)
+}
