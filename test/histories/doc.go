@@ -15,7 +15,7 @@
 //
 // KICK:
 //
-//	manager     one process: caches, queues and clocks around the real controllers
+//	manager     one process: caches, queues and clocks around the real controllers; loop runs one of them
 //	client      its requests, before each of which it may stall or die
 //
 // The judge reads policies by rules and containers by staleness. It remembers KICK's work in dealings.

@@ -13,12 +13,10 @@ type excuse string
 const (
 	wholeSeconds  excuse = "loss: a first sight has whole seconds"
 	removedUnseen excuse = "loss: the API server did not date the removal of a key"
-	clockLate     excuse = "loss: the clock is late by less than the tolerance"
 	changedBack   excuse = "loss: changed and changed back unseen"
 	emptiedUnseen excuse = "loss: a container started before KICK saw that the Secret was emptied"
 	cameBack      excuse = "loss: an optional source was missing and came back as it was"
 	redeployed    excuse = "loss: a rollback to a revision from the second of the change"
-	stampAhead    excuse = "loss: the stamp is dated ahead of its revision"
 	sealedUnseen  excuse = "loss: an immutable source was recreated before a first sight"
 	inherited     excuse = "loss: a workload was made anew around its Pods while KICK was away"
 
@@ -34,7 +32,7 @@ const (
 
 // caps says how many cases each limit may excuse for a thousand restarts. A limit that excuses more has begun to hide a fault.
 var caps = map[excuse]int{
-	wholeSeconds: 10, removedUnseen: 10, clockLate: 10, changedBack: 10, emptiedUnseen: 10, cameBack: 10, redeployed: 10, stampAhead: 10,
+	wholeSeconds: 10, removedUnseen: 10, changedBack: 10, emptiedUnseen: 10, cameBack: 10, redeployed: 10,
 	inherited: 10, datedLate: 10, justLost: 10, overtaking: 10, traceless: 10, intoRollback: 10, seenLate: 10, unrequested: 10, sealedUnseen: 10, shownOlder: 10,
 }
 
@@ -119,8 +117,6 @@ func (j *judge) bySighting(o comparison, s sighting) excuse {
 		return wholeSeconds
 	case s.first() && gone, o.undated && datedBefore && (s.first() || s.written.After(history[s.previous].at)):
 		return removedUnseen
-	case o.undated && !s.clock.After(o.p.bound):
-		return clockLate
 	default:
 		return ""
 	}
@@ -139,15 +135,11 @@ func (j *judge) emptiedUnseen(o comparison) bool {
 // byDeploy names the limit that makes the workload or the revision of a Pod look younger than a change, if any.
 func (j *judge) byDeploy(o comparison) excuse {
 	w, revision := o.p.w, o.p.revision
-	stamp, _ := time.Parse(time.RFC3339Nano, revision.id.stamp)
-	sameSecond := o.at.Unix() == revision.createdAt.Unix()
 	switch {
 	case o.p.created.Before(w.created) && o.at.Before(w.created.Add(time.Second)) && j.c.startedAfter(w.created):
 		return inherited
-	case sameSecond && w.changedAt.After(o.at):
+	case o.at.Unix() == revision.createdAt.Unix() && w.changedAt.After(o.at):
 		return redeployed
-	case sameSecond && stamp.Unix() == o.at.Unix() && stamp.After(revision.createdAt):
-		return stampAhead
 	default:
 		return ""
 	}

@@ -2,10 +2,8 @@ package histories
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"net/http"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -14,13 +12,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
 
 	"github.com/kick-dev/kick/controllers"
-	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
@@ -239,67 +234,4 @@ func (m *manager) stall(d time.Duration) {
 	})
 	m.yield <- struct{}{}
 	<-resume
-}
-
-// loop runs one controller and is its work queue. Handlers and wakers only add keys.
-type loop[K comparable] struct {
-	workqueue.TypedRateLimitingInterface[K]
-	queue.Loop[K]
-	m       *manager
-	retries workqueue.TypedRateLimiter[K]
-	// done runs after each reconcile.
-	done func()
-}
-
-// startLoop connects a controller and shows it the first list of each watch.
-func startLoop[K comparable](m *manager, controller queue.Loop[K]) *loop[K] {
-	l := &loop[K]{Loop: controller, m: m, retries: queue.Retries[K](), done: func() {}}
-	for _, watch := range l.Watches {
-		for _, object := range m.cache.all(kindOf(watch.Object)) {
-			watch.Handler.Create(silent, event.CreateEvent{Object: object, IsInInitialList: true}, l)
-		}
-	}
-	return must(l, l.Waker.Start(silent, l))
-}
-
-func (l *loop[K]) handle(kind string, before, after client.Object) {
-	for _, watch := range l.Watches {
-		switch {
-		case kindOf(watch.Object) != kind:
-		case before == nil:
-			watch.Handler.Create(silent, event.CreateEvent{Object: after}, l)
-		case after == nil:
-			watch.Handler.Delete(silent, event.DeleteEvent{Object: before}, l)
-		default:
-			watch.Handler.Update(silent, event.UpdateEvent{ObjectOld: before, ObjectNew: after}, l)
-		}
-	}
-}
-
-func (l *loop[K]) Add(key K) { l.AddAfter(key, 0) }
-
-// Len is zero, since the model has too few sources for a backlog.
-func (l *loop[K]) Len() int { return 0 }
-
-func (l *loop[K]) AddAfter(key K, d time.Duration) {
-	l.m.queueAfter(d, fmt.Sprint(key), func() { l.reconcile(key) })
-}
-
-func (l *loop[K]) reconcile(key K) {
-	defer l.done()
-	defer func() {
-		if cause := recover(); cause != nil { // On this goroutine a panic would end the run without its seed and story.
-			l.m.c.judge.fail("%s panics over %v: %v\n%s", l.m, key, cause, debug.Stack())
-		}
-	}()
-	result, err := l.Reconciler.Reconcile(silent, key)
-	if err != nil {
-		l.m.c.judge.tell("%s: %v", l.m, err)
-		l.AddAfter(key, l.retries.When(key))
-		return
-	}
-	l.retries.Forget(key)
-	if result.RequeueAfter > 0 {
-		l.AddAfter(key, result.RequeueAfter)
-	}
 }

@@ -116,6 +116,20 @@ func TestAPodWithoutANodeNeedsNoRestart(t *testing.T) {
 	})
 }
 
+func TestAPodThatGetsItsNodeAfterAChangeNeedsNoRestart(t *testing.T) {
+	inEveryKind(t, func(s *scene) {
+		s.alone(0)
+		s.c.managers[0].stop()
+		s.w.pace.schedule = time.Hour
+		s.replacePod(time.Minute)
+		s.rotate("2")
+		s.c.pass(2 * time.Hour)
+		s.lead()
+		s.c.pass(time.Hour)
+		s.expectRestarts(0)
+	})
+}
+
 func TestAPodThatHasWaitedForItsSourceOrKeyNeedsNoRestart(t *testing.T) {
 	for name, before := range map[string]map[string]string{"source": nil, "key": {"b": contentMark}} {
 		t.Run(name, func(t *testing.T) {

@@ -82,8 +82,8 @@ func (p *pod) object() corev1.Pod {
 
 // The fields that the creator of a Pod and its kubelet own. The API server dates the binding, and no field manager owns that date.
 var (
-	creatorFields = &metav1.FieldsV1{Raw: []byte(`{"f:spec":{"f:containers":{}}}`)}
-	kubeletFields = &metav1.FieldsV1{Raw: []byte(`{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{"f:lastTransitionTime":{}}},"f:startTime":{}}}`)}
+	creatorFields = metav1.NewFieldsV1(`{"f:spec":{"f:containers":{}}}`)
+	kubeletFields = metav1.NewFieldsV1(`{"f:status":{"f:conditions":{"k:{\"type\":\"Ready\"}":{"f:lastTransitionTime":{}}},"f:startTime":{}}}`)
 )
 
 func (p *pod) managedFields() []metav1.ManagedFieldsEntry {

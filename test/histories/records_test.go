@@ -109,13 +109,11 @@ func (j *judge) datedFirst(s sighting, last change, date time.Time) {
 func (j *judge) datedChange(s sighting, last change, date time.Time) {
 	byServer := s.written.After(s.old.LastWrite)
 	ahead := date.After(s.clock) && date.After(s.old.ChangedAt.Add(observation.Precision))
-	switch early := last.at.Sub(date); {
+	switch {
 	case ahead && byServer && !date.Before(s.written.Add(time.Second)), ahead && !byServer && !date.Equal(s.written):
 		j.fail("I6: a change of %s, written in the second %s and read at %s, is dated %s", s.name, s.written, s.clock, date)
-	case early <= 0:
-	case byServer && early < time.Second && date.After(s.written): // Still later than every arrival in that second.
-	case byServer && last.undated && early > time.Second: // A key was removed after another write.
-	case last.undated && early <= tolerance && s.clock.Before(s.at): // The manager's clock is late.
+	case date.After(last.at.Truncate(time.Second)): // That is later than every earlier arrival, which has whole seconds.
+	case byServer && last.undated: // A key was removed after another write.
 	default:
 		j.fail("I2: the change of %s at %s is dated %s (clock %s)", s.name, last.at, date, s.clock)
 	}
