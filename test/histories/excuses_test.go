@@ -30,14 +30,15 @@ const (
 	seenLate     excuse = "failure: a stamp that a tool removed was missed for half a minute"
 )
 
-// caps says how many cases each limit may excuse for a thousand restarts. A limit that excuses more has begun to hide a fault.
+// caps says how many cases each limit may excuse for a thousand restarts, about twice as many as long runs show. A limit that excuses more
+// has begun to hide a fault.
 var caps = map[excuse]int{
-	wholeSeconds: 10, removedUnseen: 10, changedBack: 10, emptiedUnseen: 10, cameBack: 10, redeployed: 10,
-	inherited: 10, datedLate: 10, justLost: 10, overtaking: 10, traceless: 10, intoRollback: 10, seenLate: 10, unrequested: 10, sealedUnseen: 10, shownOlder: 10,
+	wholeSeconds: 2, removedUnseen: 5, changedBack: 10, emptiedUnseen: 5, cameBack: 12, redeployed: 2, sealedUnseen: 5, inherited: 15,
+	datedLate: 15, justLost: 5, overtaking: 12, traceless: 3, intoRollback: 6, unrequested: 20, shownOlder: 30, seenLate: 2,
 }
 
 // byChance is how many cases a limit may excuse beyond its cap, so that a short run does not fail by bad luck.
-const byChance = 3
+const byChance = 5
 
 // excusedCase counts once, however many containers it concerns and however often the judge meets it.
 type excusedCase struct {
@@ -150,7 +151,5 @@ const blind = 30 * time.Minute
 
 // startedAfter reports whether a manager has started soon after an instant, and so may not have seen what happened then.
 func (c *cluster) startedAfter(at time.Time) bool {
-	return slices.ContainsFunc(c.managers, func(m *manager) bool {
-		return m.since.After(at.Add(-tolerance)) && m.since.Before(at.Add(blind))
-	})
+	return slices.ContainsFunc(c.starts, func(start time.Time) bool { return start.After(at.Add(-tolerance)) && start.Before(at.Add(blind)) })
 }

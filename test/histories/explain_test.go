@@ -2,6 +2,7 @@ package histories
 
 import (
 	"slices"
+	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
@@ -27,9 +28,8 @@ func (j *judge) explained(d *decision) {
 			j.excuse(inherited, d.w, d.w.created)
 			return
 		}
-		// The loss of a Pod that was not ready may leave the rollout as it was.
-		if !evidence.PodsRead && len(d.w.lostSince(d.syncedAt.Add(-d.w.pace.controller))) > 0 {
-			j.excuse(shownOlder, d.w, d.syncedAt)
+		if heard := d.heardOfPods(); !evidence.PodsRead && len(d.w.lostSince(heard)) > 0 {
+			j.excuse(shownOlder, d.w, heard)
 			return
 		}
 		j.fail("%s is explained as %s/%s (stamp %q) and decided as %s/%s (stamp %q)", d.w.key, shown.Status.Phase,
@@ -37,6 +37,14 @@ func (j *judge) explained(d *decision) {
 	}
 	j.explainedGate(d, explanation)
 	j.explainedEvidence(d, explanation)
+}
+
+// heardOfPods is when the Pods were counted for the last version of the workload that the manager's watch has shown.
+func (d *decision) heardOfPods() time.Time {
+	if cached := d.m.cache[address{string(d.w.key.kind), d.w.key.name}]; cached != nil {
+		return d.m.c.stateAt[cached.GetResourceVersion()].syncedAt
+	}
+	return d.syncedAt
 }
 
 // completed adds the evidence that the decision did not ask for. It returns false if the workload has changed.

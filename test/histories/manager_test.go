@@ -82,7 +82,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	if len(c.managers) > 0 {
 		c.judge.scopeChanged()
 	}
-	c.managers = append(c.managers, m)
+	c.managers, c.starts = append(c.managers, m), append(c.starts, c.now)
 	c.disturb(0)
 	m.clock = servertime.New(virtualClock{now: func() time.Time { return c.now.Add(m.skew) }})
 	m.clock.AskWith(func(context.Context) error { return m.send(nil, func() error { return nil }) })

@@ -65,7 +65,9 @@ type cluster struct {
 	// ttl is how long managers keep a request that has ended.
 	ttl      time.Duration
 	managers []*manager
-	judge    *judge
+	// starts holds when each manager started, also a dead one.
+	starts []time.Time
+	judge  *judge
 }
 
 func newCluster(t reporter, seed uint64) *cluster {
