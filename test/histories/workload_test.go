@@ -51,13 +51,14 @@ type workload struct {
 	lists  int
 
 	// What only the truth knows.
-	changedAt   time.Time // of the template
-	movedAt     time.Time
-	completed   bool // the present template was rolled out once
-	completedAt time.Time
-	stirredAt   time.Time // when something last happened to a Pod
-	syncedAt    time.Time // when the controller last counted the Pods
-	lost        []*pod    // all Pods that were deleted
+	changedAt     time.Time // of the template
+	respecifiedAt time.Time
+	movedAt       time.Time
+	completed     bool // the present template was rolled out once
+	completedAt   time.Time
+	stirredAt     time.Time // when something last happened to a Pod
+	syncedAt      time.Time // when the controller last counted the Pods
+	lost          []*pod    // all Pods that were deleted
 	// steps holds the best counts of the present rollout. At steppedAt a new Pod last improved them, and at shrunkAt an old Pod.
 	// leftAt is when an old Pod was last shutting down within its grace period.
 	steps                       rollout.Progress
@@ -131,7 +132,7 @@ type revision struct {
 func (c *cluster) create(key workloadKey, spec workloadSpec, pace pace) *workload {
 	w := &workload{
 		c: c, key: key, uid: types.UID(c.id()), generation: 1, created: c.second(), labels: map[string]string{"app": "web"},
-		spec: spec, pace: pace, changedAt: c.now,
+		spec: spec, pace: pace, changedAt: c.now, respecifiedAt: c.now,
 	}
 	c.workloads[key] = w
 	c.judge.tell("%s is created as %+v", key, spec)
@@ -183,6 +184,7 @@ func (w *workload) respec(change func(*workloadSpec)) {
 		return
 	}
 	w.c.judge.tell("%s is %+v", w.key, w.spec)
+	w.respecifiedAt = w.c.now
 	if w.key.kind != v1alpha1.DaemonSet || before.id != w.spec.id || before.onDelete != w.spec.onDelete {
 		w.generation++
 	}
