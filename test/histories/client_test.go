@@ -131,6 +131,11 @@ func (w writer) Delete(_ context.Context, object client.Object, options ...clien
 		}
 		w.m.c.judge.tell("%s deletes %v", w.m, addressOf(object))
 		w.m.c.drop(addressOf(object))
+		for key, target := range w.m.c.workloads {
+			if requestAddress(key) == addressOf(object) {
+				target.rescopedAt = w.m.c.now
+			}
+		}
 		return nil
 	})
 }

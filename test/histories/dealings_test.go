@@ -21,7 +21,7 @@ type dealings struct {
 	// openedAt is when the request last opened. It is zero while the request has ended.
 	openedAt time.Time
 	request  types.UID
-	// rescopedAt is when somebody last deleted the request, or may have brought the workload or one of its sources under a policy.
+	// rescopedAt is when the request was last deleted, or somebody may have brought the workload or one of its sources under a policy.
 	rescopedAt time.Time
 }
 

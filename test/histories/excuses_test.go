@@ -94,6 +94,11 @@ func (j *judge) lost(o comparison) bool {
 		if limit == "" {
 			limit = j.bySighting(o, s)
 		}
+		if limit == "" && j.returned(o, s) { // The read showed nothing new, so an earlier one had to notice the content.
+			o.version = j.c.relevant(o.source, o.keys, s.previous)
+			o.change = j.c.history[o.source][o.version]
+			return !o.lacking() || j.lost(o)
+		}
 	}
 	if limit != "" {
 		j.excuse(limit, o.p.w, o.at)
@@ -101,12 +106,18 @@ func (j *judge) lost(o comparison) bool {
 	return limit == ""
 }
 
+// returned reports whether a read found the content that the manager knew already.
+func (j *judge) returned(o comparison, s sighting) bool {
+	history := j.c.history[o.source]
+	return !s.first() && !o.differs(history[s.previous].data, history[s.version].data)
+}
+
 // bySighting names the limit that hides a change from the read which should have shown it, if any.
 func (j *judge) bySighting(o comparison, s sighting) excuse {
 	history := j.c.history[o.source]
 	datedBefore := !s.written.After(o.p.bound)
 	gone := slices.ContainsFunc(o.keys, func(key string) bool { return history[s.version].data[key] == "" })
-	returned := !s.first() && !o.differs(history[s.previous].data, history[s.version].data)
+	returned := j.returned(o, s)
 	switch {
 	case returned && o.r.version < 0:
 		return cameBack
