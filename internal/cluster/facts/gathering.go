@@ -162,6 +162,9 @@ func (g *Gathering) supplyLive(ctx context.Context) error {
 		return fmt.Errorf("read workload %s: %w", g.Workload.Key, workload.ErrMoved)
 	}
 	sameSpec, evidence := g.Workload.Generation() == live.Generation(), g.Facts.Evidence
+	if g.Workload.Version() != live.Version() {
+		evidence.Earlier = freshness.Finding{} // The stale Pod may be gone.
+	}
 	g.Workload, g.Facts.Writes = live, live.Writes()
 	if err := g.Refresh(ctx); err != nil {
 		return err

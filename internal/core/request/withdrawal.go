@@ -50,7 +50,10 @@ func (m *machine) withdraw() Step {
 
 // lastFailed reports whether the restart on record has failed and not recovered.
 func (m *machine) lastFailed() bool {
-	history := m.status.History
+	history, rollout := m.status.History, m.facts.Evidence.Rollout
+	if m.standing == onTemplate && rollout.Complete && !rollout.Manual {
+		return false
+	}
 	return m.standing != undecided && !m.standing.unwritten() && len(history) > 0 &&
 		history[0].Result != v1alpha1.ReasonSucceeded && (history[0].Failure != "" || m.status.CurrentRollout.Attempts >= maxAttempts)
 }
