@@ -24,11 +24,11 @@ func TestGitOpsOptions(t *testing.T) {
 		"no control plane": {[]string{"--argocd-namespaces="}, owner.Options{Namespaces: []string{"shop"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			parsed, err := parseOptions(append(tc.arguments, "--namespace=kick-system"))
+			parsed, err := parseOptions(append(tc.arguments, "--namespace=kick-system", "--watch-namespaces=shop", "--metrics-auth=false"))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(tc.want, parsed.gitOps.reader([]string{"shop"})); diff != "" {
+			if diff := cmp.Diff(tc.want, parsed.gitOps); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})

@@ -2,13 +2,20 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"strings"
 	_ "time/tzdata" // A schedule's time zone must not depend on the image.
 
 	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/kick-dev/kick/internal/cluster/apiserver"
+	"github.com/kick-dev/kick/internal/process"
+	"github.com/kick-dev/kick/internal/readiness"
+	"github.com/kick-dev/kick/internal/telemetry"
 )
 
 // version is set by the linker.
@@ -33,34 +40,35 @@ func run(o options) error {
 		fmt.Println(version)
 		return nil
 	}
-	ctrl.SetLogger(newLogger(&o.logging))
+	ctrl.SetLogger(telemetry.NewLogger(&o.logging))
 	ctx := ctrl.SetupSignalHandler()
-	probes, err := serveProbes(o.probeAddress)
+	probes, err := readiness.ServeProbes(o.probeAddress)
 	if err != nil {
 		return fmt.Errorf("serve the probes: %w", err)
 	}
-	traces, flush, err := o.tracing.start(o.namespace, ctrl.Log)
+	traces, flush, err := telemetry.ExportTraces(o.collector, o.namespace, version, ctrl.Log)
 	if err != nil {
 		return fmt.Errorf("set up the traces: %w", err)
 	}
 	defer flush()
-	p, err := newParts(o, traces)
+	r, err := newReplica(o, traces)
 	if err != nil {
 		return err
 	}
-	if err := awaitServer(ctx, ctrl.Log, p.ask); err != nil || ctx.Err() != nil {
+	if err := apiserver.Await(ctx, ctrl.Log, r.discover); err != nil || ctx.Err() != nil {
 		return err
 	}
-	if err := p.assemble(); err != nil {
+	if err := r.assemble(); err != nil {
 		return err
 	}
-	probes.judgeBy(p.ready)
-	ctrl.Log.Info("starting", "version", version, "namespace", o.namespace, "watches", watched(o),
+	probes.SetChecks(r.ready)
+	watched := cmp.Or(strings.Join(o.watchNamespaces, ","), "all namespaces")
+	ctrl.Log.Info("starting", "version", version, "namespace", o.namespace, "watches", watched,
 		"leaderElection", o.leaderElect, "webhook", o.webhook, "metrics", o.metricsAddress)
-	err = p.mgr.Start(ctx)
-	if lostLead(err) && ctx.Err() == nil {
+	err = r.mgr.Start(ctx)
+	if process.LostLead(err) && ctx.Err() == nil {
 		ctrl.Log.Info("the lead is lost, beginning anew")
-		err = beginAnew()
+		err = process.Reexec()
 	}
 	if err != nil {
 		return fmt.Errorf("run the manager: %w", err)

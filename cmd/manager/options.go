@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -12,6 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/validation"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 
+	"github.com/kick-dev/kick/controllers/notifications"
+	"github.com/kick-dev/kick/internal/cluster/owner"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/webhooks"
@@ -36,13 +39,14 @@ type options struct {
 	webhookPort          int
 	webhookCertDir       string
 	webhookConfiguration string
-	selfSigned           selfSignedOptions
+	webhookCertSecret    string
+	webhookService       string
 	namespace            string
 	serviceAccount       string
 	exempt               webhooks.Exemptions
-	gitOps               gitOpsOptions
-	notifications        notificationOptions
-	tracing              tracingOptions
+	gitOps               owner.Options
+	notifications        notifications.Options
+	collector            *url.URL
 	showVersion          bool
 	logging              zap.Options
 }
@@ -55,10 +59,9 @@ func parseOptions(arguments []string) (options, error) {
 	flags := flag.NewFlagSet("manager", flag.ContinueOnError)
 	o.bindController(flags)
 	o.bindServers(flags)
-	o.selfSigned.bind(flags)
-	o.gitOps.bind(flags)
-	o.notifications.bind(flags)
-	o.tracing.bind(flags)
+	o.bindGitOps(flags)
+	o.bindNotifications(flags)
+	o.bindTraces(flags)
 	o.bindGuard(flags)
 	flags.BoolVar(&o.showVersion, "version", false, "Print the version and exit.")
 	o.logging.BindFlags(flags)
@@ -69,7 +72,17 @@ func parseOptions(arguments []string) (options, error) {
 		return o, fmt.Errorf("unexpected argument %q: all settings are flags", flags.Arg(0))
 	}
 	o.followRequestTTL(flags)
+	o.gitOps.Namespaces = o.watchNamespaces
 	return o, o.validate()
+}
+
+// followRequestTTL lets a --request-ttl without --history-ttl apply to all requests.
+func (o *options) followRequestTTL(flags *flag.FlagSet) {
+	given := map[string]bool{}
+	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	if given["request-ttl"] && !given["history-ttl"] {
+		o.historyTTL = 0
+	}
 }
 
 // bindController binds the controllers' flags.
@@ -119,6 +132,11 @@ func (o *options) bindServers(flags *flag.FlagSet) {
 	flags.StringVar(&o.webhookConfiguration, "webhook-configuration", "",
 		"ValidatingWebhookConfiguration that has to trust the webhook's certificate before a replica is ready; empty means that readiness "+
 			"does not depend on it. With --webhook-cert-secret the manager writes the caBundle of both configurations of this name.")
+	flags.StringVar(&o.webhookCertSecret, "webhook-cert-secret", "",
+		"Secret in KICK's namespace in which the manager keeps a certificate that it makes and renews itself; empty means that the "+
+			"certificate is in --webhook-cert-dir.")
+	flags.StringVar(&o.webhookService, "webhook-service", "",
+		"Service of the webhooks in KICK's namespace, for which the certificate in --webhook-cert-secret is issued.")
 }
 
 // bindGuard binds the flags that exempt users from the guard.
@@ -216,9 +234,17 @@ func (o options) validateWatched() []error {
 		faults = append(faults, errors.New("--metrics-auth needs cluster-wide rights, which --watch-namespaces avoids: "+
 			"set --metrics-auth=false, or --metrics-bind-address=0 for no metrics"))
 	}
-	if o.webhookConfiguration != "" && o.selfSigned.secret == "" {
+	if o.webhookConfiguration != "" && o.webhookCertSecret == "" {
 		faults = append(faults, errors.New("--webhook-configuration needs cluster-wide rights: "+
 			"leave it out with --watch-namespaces"))
 	}
 	return faults
+}
+
+func (o options) validateSelfSigned() error {
+	if o.webhookCertSecret != "" && (o.webhookService == "" || o.webhookConfiguration == "") {
+		return errors.New("--webhook-cert-secret needs --webhook-service and --webhook-configuration: " +
+			"name the webhooks' Service and their registration")
+	}
+	return nil
 }

@@ -113,3 +113,36 @@ func TestListsOfExemptWriters(t *testing.T) {
 		t.Errorf("service account %q", o.serviceAccount)
 	}
 }
+
+func TestTheEndpointOfTheCollector(t *testing.T) {
+	for text, want := range map[string]string{
+		"":                                  "",
+		"http://collector.observability":    "http://collector.observability:4317",
+		"https://otlp.example.com:443/":     "https://otlp.example.com:443",
+		"HTTP://[::1]:4317":                 "http://[::1]:4317",
+		"collector:4317":                    "has to begin with http://",
+		"10.0.0.1:4317":                     "has to look like http://",
+		"grpc://collector:4317":             "has to begin with http://",
+		"http://":                           "names no host",
+		"http://:4317":                      "names no host",
+		"http://collector:0":                "0 is not a port",
+		"http://collector:70000":            "70000 is not a port",
+		"http://collector:4318/v1/traces":   "has no paths",
+		"http://collector:4317?timeout=10s": "has no paths",
+		"https://kick:token@collector:4317": "OTEL_EXPORTER_OTLP_HEADERS",
+	} {
+		o, err := parseOptions([]string{"--namespace=kick-system", "--otlp-traces-endpoint=" + text})
+		var got string
+		switch {
+		case err != nil && !strings.Contains(err.Error(), "-otlp-traces-endpoint"):
+			t.Errorf("%q: the error does not name the flag: %v", text, err)
+		case err != nil:
+			got = err.Error()
+		case o.collector != nil:
+			got = o.collector.String()
+		}
+		if err == nil && got != want || err != nil && (want == "" || !strings.Contains(got, want)) {
+			t.Errorf("%q is %q, want %q", text, got, want)
+		}
+	}
+}

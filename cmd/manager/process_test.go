@@ -2,9 +2,13 @@ package main
 
 import (
 	"bytes"
+	"context"
+	"encoding/pem"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,7 +16,9 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
@@ -22,22 +28,15 @@ import (
 const role = "KICK_TEST_ROLE"
 
 func TestMain(m *testing.M) {
-	switch os.Getenv(role) {
-	case "manager":
+	if os.Getenv(role) == "manager" {
 		main()
-	case "former leader":
-		_ = os.Setenv(role, "successor")
-		fmt.Println(os.Getpid(), os.Args[1:])
-		fmt.Println(beginAnew())
-	case "successor":
-		fmt.Println(os.Getpid(), os.Args[1:])
-	default:
-		os.Exit(m.Run())
+		return
 	}
+	os.Exit(m.Run())
 }
 
-// process is a manager in a process of its own.
-type process struct {
+// child is a manager in a process of its own.
+type child struct {
 	command *exec.Cmd
 	probes  string
 	output  *output
@@ -62,7 +61,7 @@ func (o *output) String() string {
 }
 
 // startProcess runs a manager against the API server of the config.
-func startProcess(t *testing.T, config *rest.Config) *process {
+func startProcess(t *testing.T, config *rest.Config) *child {
 	t.Helper()
 	access := clientcmdapi.NewConfig()
 	access.Clusters["c"] = &clientcmdapi.Cluster{Server: config.Host, CertificateAuthorityData: config.CAData}
@@ -72,7 +71,7 @@ func startProcess(t *testing.T, config *rest.Config) *process {
 	if err := clientcmd.WriteToFile(*access, kubeconfig); err != nil {
 		t.Fatal(err)
 	}
-	p := &process{probes: fmt.Sprintf("127.0.0.1:%d", freePort(t)), output: &output{}}
+	p := &child{probes: fmt.Sprintf("127.0.0.1:%d", freePort(t)), output: &output{}}
 	p.command = exec.Command(os.Args[0], "--namespace=kick-system", "--webhook=false", "--metrics-bind-address=0",
 		"--health-probe-bind-address="+p.probes)
 	p.command.Env = []string{role + "=manager", "KUBECONFIG=" + kubeconfig, "HOME=" + t.TempDir()}
@@ -91,7 +90,7 @@ func startProcess(t *testing.T, config *rest.Config) *process {
 }
 
 // probe returns the HTTP status that a probe gets, zero for none.
-func (p *process) probe(path string) int {
+func (p *child) probe(path string) int {
 	response, err := http.Get("http://" + p.probes + path)
 	if err != nil {
 		return 0
@@ -101,7 +100,7 @@ func (p *process) probe(path string) int {
 	return response.StatusCode
 }
 
-func (p *process) says(text string) bool { return strings.Contains(p.output.String(), text) }
+func (p *child) says(text string) bool { return strings.Contains(p.output.String(), text) }
 
 func TestAReplicaWithoutAnAPIServerIsAliveAndNotReady(t *testing.T) {
 	server, config := apiServer(t, http.NotFound)
@@ -128,5 +127,34 @@ func TestAReplicaThatIsRefusedEndsAndSaysWhy(t *testing.T) {
 	p := startProcess(t, config)
 	if err := p.command.Wait(); err == nil || !p.says("manager: ask the API server for its kinds") || !p.says("provide credentials") {
 		t.Errorf("it ends with %v", err)
+	}
+}
+
+// apiServer starts a fake API server and returns it with a client config.
+func apiServer(t *testing.T, answer http.HandlerFunc) (*httptest.Server, *rest.Config) {
+	t.Helper()
+	server := httptest.NewTLSServer(answer)
+	t.Cleanup(server.Close)
+	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	return server, &rest.Config{Host: server.URL, TLSClientConfig: rest.TLSClientConfig{CAData: authority}}
+}
+
+func freePort(t *testing.T) int {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = listener.Close() }()
+	return listener.Addr().(*net.TCPAddr).Port
+}
+
+// eventually waits until the condition holds. The timeout only ends a failing test.
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	err := wait.PollUntilContextTimeout(t.Context(), 10*time.Millisecond, time.Minute, true,
+		func(context.Context) (bool, error) { return holds(), nil })
+	if err != nil {
+		t.Fatalf("timed out waiting until %s", what)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +23,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/util/cert"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -68,6 +70,18 @@ func (k *Keeper) Expiry() (time.Time, error) {
 		return time.Time{}, err
 	}
 	return served.Leaf.NotAfter, nil
+}
+
+// ExpiryIn returns a function that reads when the certificate in a folder expires. Each call reads the file, so a
+// renewal shows at once.
+func ExpiryIn(folder string) func() (time.Time, error) {
+	return func() (time.Time, error) {
+		chain, err := cert.CertsFromFile(filepath.Join(folder, "tls.crt"))
+		if err != nil {
+			return time.Time{}, err
+		}
+		return chain[0].NotAfter, nil
+	}
 }
 
 // NeedLeaderElection implements manager.LeaderElectionRunnable.

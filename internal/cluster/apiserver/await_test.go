@@ -1,4 +1,4 @@
-package main
+package apiserver
 
 import (
 	"cmp"
@@ -17,6 +17,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/go-logr/logr"
+	"github.com/go-logr/logr/funcr"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/rest"
@@ -114,8 +116,9 @@ func TestWaitingForTheAPIServerLogsFewLines(t *testing.T) {
 	for name, answer := range map[string]error{"until it answers": nil, "until it refuses": refused} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				spoken, begin := &lines{}, time.Now()
-				got := awaitServer(t.Context(), spoken.logger(), func(context.Context) error {
+				var said []string
+				spoken, begin := funcr.New(func(_, line string) { said = append(said, line) }, funcr.Options{}), time.Now()
+				got := Await(t.Context(), spoken, func(context.Context) error {
 					if time.Since(begin) < 10*time.Minute {
 						return apierrors.NewServiceUnavailable("it is being upgraded")
 					}
@@ -124,7 +127,6 @@ func TestWaitingForTheAPIServerLogsFewLines(t *testing.T) {
 				if !errors.Is(got, answer) {
 					t.Errorf("the answer is %v, want %v", got, answer)
 				}
-				said := spoken.all()
 				if len(said) < 2 || len(said) > 11 || !strings.Contains(said[0], "it is being upgraded") {
 					t.Errorf("%d lines in ten minutes: %q", len(said), said)
 				}
@@ -135,7 +137,7 @@ func TestWaitingForTheAPIServerLogsFewLines(t *testing.T) {
 
 func TestAShutdownEndsTheWaitForTheAPIServer(t *testing.T) {
 	ctx, end := context.WithCancel(t.Context())
-	err := awaitServer(ctx, quiet, func(context.Context) error {
+	err := Await(ctx, logr.Discard(), func(context.Context) error {
 		end()
 		return apierrors.NewServiceUnavailable("it is being upgraded")
 	})

@@ -1,4 +1,4 @@
-package main
+package readiness
 
 import (
 	"bytes"
@@ -53,33 +53,20 @@ func store(t *testing.T, dir string, p issued) {
 
 // server is a webhook server of the kind the manager runs, with its readiness check.
 type server struct {
-	dir   string
-	port  int
 	clock *testingclock.FakePassiveClock
-	serving
+	Serving
 }
 
 func newServer(t *testing.T) server {
 	t.Helper()
-	o := options{webhookPort: freePort(t), webhookCertDir: t.TempDir()}
 	clock := testingclock.NewFakePassiveClock(time.Now())
-	return server{dir: o.webhookCertDir, port: o.webhookPort, clock: clock, serving: newServing(o, clock)}
-}
-
-func freePort(t *testing.T) int {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = listener.Close() }()
-	return listener.Addr().(*net.TCPAddr).Port
+	return server{clock: clock, Serving: Serving{Port: freePort(t), CertDir: t.TempDir(), Clock: clock}}
 }
 
 // start runs the server until the test ends, and returns once it answers.
 func (s server) start(t *testing.T) {
 	t.Helper()
-	hooks := webhook.NewServer(webhook.Options{Host: "127.0.0.1", Port: s.port, CertDir: s.dir})
+	hooks := webhook.NewServer(webhook.Options{Host: "127.0.0.1", Port: s.Port, CertDir: s.CertDir})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- hooks.Start(ctx) }()
@@ -92,18 +79,8 @@ func (s server) start(t *testing.T) {
 	eventually(t, "the server answers", func() bool { _, err := s.served(t.Context()); return err == nil })
 }
 
-// eventually waits until the condition holds. The timeout only ends a failing test.
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	err := wait.PollUntilContextTimeout(t.Context(), 10*time.Millisecond, time.Minute, true,
-		func(context.Context) (bool, error) { return holds(), nil })
-	if err != nil {
-		t.Fatalf("timed out waiting until %s", what)
-	}
-}
-
 func (s server) ready() error {
-	return s.check(httptest.NewRequest(http.MethodGet, "/readyz", nil))
+	return s.Check(httptest.NewRequest(http.MethodGet, "/readyz", nil))
 }
 
 func (s server) presents(t *testing.T, p issued) bool {
@@ -121,7 +98,7 @@ func TestReadyMeansThatTheWebhookAnswersWithAValidCertificate(t *testing.T) {
 		t.Errorf("before the start: %v", err)
 	}
 	first := issue(t, "kick")
-	store(t, s.dir, first)
+	store(t, s.CertDir, first)
 	s.start(t)
 	if err := s.ready(); err != nil {
 		t.Errorf("with a valid certificate: %v", err)
@@ -140,12 +117,12 @@ func TestReadyMeansThatTheWebhookAnswersWithAValidCertificate(t *testing.T) {
 func TestARenewedCertificateIsServedAndABadPairIsNot(t *testing.T) {
 	s := newServer(t)
 	first, second, third := issue(t, "kick"), issue(t, "kick"), issue(t, "kick")
-	store(t, s.dir, first)
+	store(t, s.CertDir, first)
 	s.start(t)
 	if !s.presents(t, first) {
 		t.Fatal("another certificate than the one on disk is served")
 	}
-	store(t, s.dir, issued{authority: second.authority, key: third.key}) // the key does not match yet
+	store(t, s.CertDir, issued{authority: second.authority, key: third.key}) // the key does not match yet
 	for range 20 {
 		if !s.presents(t, first) {
 			t.Fatal("the last good pair is gone")
@@ -154,7 +131,7 @@ func TestARenewedCertificateIsServedAndABadPairIsNot(t *testing.T) {
 			t.Fatalf("a mismatched pair makes the replica unready: %v", err)
 		}
 	}
-	store(t, s.dir, second)
+	store(t, s.CertDir, second)
 	eventually(t, "the renewed certificate is served", func() bool { return s.presents(t, second) })
 	eventually(t, "the replica is ready", func() bool { return s.ready() == nil })
 }
@@ -162,11 +139,11 @@ func TestARenewedCertificateIsServedAndABadPairIsNot(t *testing.T) {
 func TestAReplicaThatServesAnOldCertificateIsNotReady(t *testing.T) {
 	s := newServer(t)
 	first := issue(t, "kick")
-	store(t, s.dir, first)
+	store(t, s.CertDir, first)
 	s.start(t)
 	elsewhere := t.TempDir()
 	store(t, elsewhere, issue(t, "kick"))
-	s.certFile, s.keyFile = filepath.Join(elsewhere, "tls.crt"), filepath.Join(elsewhere, "tls.key")
+	s.CertDir = elsewhere
 	if err := s.ready(); err == nil || !strings.Contains(err.Error(), "on disk") {
 		t.Errorf("ready: %v", err)
 	}
@@ -176,7 +153,7 @@ func TestEachNewReasonForNotBeingReadyIsLogged(t *testing.T) {
 	var logged []string
 	log := funcr.New(func(_, line string) { logged = append(logged, line) }, funcr.Options{})
 	var fault error
-	check := explained(log, "trust", func(*http.Request) error { return fault })
+	check := withLog(log, "trust", func(*http.Request) error { return fault })
 	unknown, late := errors.New("it holds no CA yet"), errors.New("connection refused")
 	for _, fault = range []error{nil, unknown, unknown, late, nil, nil, late} {
 		if err := check(httptest.NewRequest(http.MethodGet, "/readyz", nil)); !errors.Is(err, fault) {
@@ -191,5 +168,25 @@ func TestEachNewReasonForNotBeingReadyIsLogged(t *testing.T) {
 		if !strings.Contains(logged[i], reason) || !strings.Contains(logged[i], "trust") {
 			t.Errorf("line %d is %s, want one that names the check and %q", i, logged[i], reason)
 		}
+	}
+}
+
+func freePort(t *testing.T) int {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = listener.Close() }()
+	return listener.Addr().(*net.TCPAddr).Port
+}
+
+// eventually waits until the condition holds. The timeout only ends a failing test.
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	err := wait.PollUntilContextTimeout(t.Context(), 10*time.Millisecond, time.Minute, true,
+		func(context.Context) (bool, error) { return holds(), nil })
+	if err != nil {
+		t.Fatalf("timed out waiting until %s", what)
 	}
 }

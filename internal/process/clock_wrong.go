@@ -1,6 +1,6 @@
 //go:build wrongclock
 
-package main
+package process
 
 import (
 	"os"
@@ -14,8 +14,8 @@ import (
 // use it.
 const clockEnv = "KICK_TEST_CLOCK"
 
-// localClock is a clock that can be set.
-func localClock() clock.PassiveClock { return wrongClock{} }
+// LocalClock is a clock that can be set.
+func LocalClock() clock.PassiveClock { return wrongClock{} }
 
 type wrongClock struct{}
 

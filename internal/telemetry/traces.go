@@ -1,9 +1,8 @@
-package main
+package telemetry
 
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"net"
 	"net/url"
@@ -26,31 +25,14 @@ import (
 const (
 	// defaultCollectorPort is the standard port of OTLP over gRPC.
 	defaultCollectorPort = "4317"
-	// lastTraces limits the time for sending the remaining traces at shutdown.
-	lastTraces = 3 * time.Second
+	// flushTimeout limits the time for sending the remaining traces at shutdown.
+	flushTimeout = 3 * time.Second
 	// faultPause is the time between two log lines about dropped traces.
 	faultPause = 10 * time.Minute
 )
 
-// tracingOptions holds the flags about traces. The SDK reads all other settings from its standard environment variables.
-type tracingOptions struct {
-	// endpoint is the collector's URL, or nil for no traces.
-	endpoint *url.URL
-}
-
-func (o *tracingOptions) bind(flags *flag.FlagSet) {
-	flags.Func("otlp-traces-endpoint",
-		"URL of a collector that takes OTLP over gRPC, such as http://collector.observability:4317; https:// uses TLS. "+
-			"KICK sends a trace for each change that it handles. OpenTelemetry's environment variables set headers, certificates "+
-			"and sampling. (default none, and no traces)",
-		func(text string) (err error) {
-			o.endpoint, err = parseCollector(text)
-			return err
-		})
-}
-
-// parseCollector reads the URL of a collector, nil for none.
-func parseCollector(text string) (*url.URL, error) {
+// ParseCollector reads the URL of a collector, nil for none.
+func ParseCollector(text string) (*url.URL, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -78,27 +60,27 @@ func parseCollector(text string) (*url.URL, error) {
 	return &url.URL{Scheme: endpoint.Scheme, Host: net.JoinHostPort(endpoint.Hostname(), port)}, nil
 }
 
-// start sets up the exporter. It returns the recorder of traces and a function that sends the remaining traces. Without an endpoint
-// both do nothing. Recording never blocks: the SDK drops traces that it cannot send.
-func (o tracingOptions) start(namespace string, log logr.Logger) (traces *report.Traces, flush func(), err error) {
-	if o.endpoint == nil {
+// ExportTraces returns the recorder of traces and a function that sends the remaining traces. Without an endpoint both do nothing.
+// Recording never blocks: the SDK drops traces that it cannot send. The SDK reads its other settings from the environment.
+func ExportTraces(endpoint *url.URL, namespace, version string, log logr.Logger) (traces *report.Traces, flush func(), err error) {
+	if endpoint == nil {
 		return nil, func() {}, nil
 	}
-	log = log.WithName("traces").WithValues("endpoint", o.endpoint.String())
-	otel.SetLogger(logr.New(terse{log.WithName("sdk").GetSink()}))
-	otel.SetErrorHandler(otel.ErrorHandlerFunc(sparingly(log)))
+	log = log.WithName("traces").WithValues("endpoint", endpoint.String())
+	otel.SetLogger(logr.New(withoutValues{log.WithName("sdk").GetSink()}))
+	otel.SetErrorHandler(otel.ErrorHandlerFunc(logDrops(log)))
 	ctx := context.Background()
-	process, err := tracedProcess(ctx, namespace)
+	process, err := tracedProcess(ctx, namespace, version)
 	if err != nil {
 		return nil, nil, fmt.Errorf("read OTEL_RESOURCE_ATTRIBUTES and OTEL_SERVICE_NAME: %w", err)
 	}
-	exporter, err := otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(o.endpoint.String())) // Connects when there is something to send.
+	exporter, err := otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(endpoint.String())) // Connects when there is something to send.
 	if err != nil {
 		return nil, nil, err
 	}
 	provider := sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter), sdktrace.WithResource(process))
 	return report.NewTraces(provider), func() {
-		ctx, cancel := context.WithTimeout(ctx, lastTraces)
+		ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 		defer cancel()
 		if err := provider.Shutdown(ctx); err != nil {
 			log.Info("the last traces were not sent", "reason", err.Error())
@@ -106,8 +88,8 @@ func (o tracingOptions) start(namespace string, log logr.Logger) (traces *report
 	}, nil
 }
 
-// sparingly logs dropped traces at most once per faultPause.
-func sparingly(log logr.Logger) func(error) {
+// logDrops logs dropped traces at most once per faultPause.
+func logDrops(log logr.Logger) func(error) {
 	sometimes := &rate.Sometimes{Interval: faultPause}
 	return func(err error) {
 		sometimes.Do(func() {
@@ -116,14 +98,14 @@ func sparingly(log logr.Logger) func(error) {
 	}
 }
 
-// terse drops the values from the SDK's error logs. They come from malformed environment variables and may hold credentials.
-type terse struct{ logr.LogSink }
+// withoutValues drops the values from the SDK's error logs. They come from malformed environment variables and may hold credentials.
+type withoutValues struct{ logr.LogSink }
 
 // Error implements logr.LogSink.
-func (t terse) Error(err error, message string, _ ...any) { t.LogSink.Error(err, message) }
+func (w withoutValues) Error(err error, message string, _ ...any) { w.LogSink.Error(err, message) }
 
 // tracedProcess returns the attributes of this process. Environment variables override them.
-func tracedProcess(ctx context.Context, namespace string) (*resource.Resource, error) {
+func tracedProcess(ctx context.Context, namespace, version string) (*resource.Resource, error) {
 	attributes := []attribute.KeyValue{
 		semconv.ServiceName("kick"), semconv.ServiceVersion(version), semconv.K8SNamespaceName(namespace),
 	}

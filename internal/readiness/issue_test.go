@@ -1,4 +1,4 @@
-package main
+package readiness
 
 import (
 	"crypto/ecdsa"
@@ -9,6 +9,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"math/big"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -52,12 +53,12 @@ func issue(t *testing.T, name string) issued {
 	}
 }
 
-// serve answers TLS with the certificate and returns the address.
-func (i issued) serve(t *testing.T) string {
+// serve answers TLS with the certificate and returns the port.
+func (i issued) serve(t *testing.T) int {
 	t.Helper()
 	server := httptest.NewUnstartedServer(http.NotFoundHandler())
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{i.certificate}}
 	server.StartTLS()
 	t.Cleanup(server.Close)
-	return server.Listener.Addr().String()
+	return server.Listener.Addr().(*net.TCPAddr).Port
 }

@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"context"
@@ -42,13 +42,13 @@ func (*lease) RecordEvent(string) {}
 func (*lease) Identity() string   { return "replica" }
 func (*lease) Describe() string   { return "lease" }
 
-// lostLead depends on the text of controller-runtime's error.
+// LostLead depends on the text of controller-runtime's error.
 func TestLostLeadershipIsRecognized(t *testing.T) {
 	long, short, pause := 400*time.Millisecond, 200*time.Millisecond, 50*time.Millisecond
 	held := &lease{}
 	mgr, err := ctrl.NewManager(&rest.Config{}, ctrl.Options{
 		LeaderElection: true, LeaderElectionResourceLockInterface: held, LeaseDuration: &long, RenewDeadline: &short, RetryPeriod: &pause,
-		Metrics: metricsserver.Options{BindAddress: noMetrics},
+		Metrics: metricsserver.Options{BindAddress: "0"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -57,22 +57,38 @@ func TestLostLeadershipIsRecognized(t *testing.T) {
 		<-mgr.Elected()
 		held.away.Store(true)
 	}()
-	if err := mgr.Start(t.Context()); !lostLead(err) {
+	if err := mgr.Start(t.Context()); !LostLead(err) {
 		t.Errorf("%v is not recognized as lost leadership", err)
 	}
 	for _, other := range []error{nil, errors.New("listen tcp :9443: bind: address already in use")} {
-		if lostLead(other) {
+		if LostLead(other) {
 			t.Errorf("%v is recognized as lost leadership", other)
 		}
 	}
 }
 
-func TestBeginningAnewKeepsThePIDAndTheArguments(t *testing.T) {
+func TestReexecKeepsThePIDAndTheArguments(t *testing.T) {
 	process := exec.Command(os.Args[0], "--namespace=kick-system")
 	process.Env = []string{role + "=former leader"}
 	output, err := process.CombinedOutput()
 	life := fmt.Sprintln(process.Process.Pid, "[--namespace=kick-system]")
 	if want := life + life; err != nil || string(output) != want {
 		t.Errorf("%v, and it says\n%swant\n%s", err, output, want)
+	}
+}
+
+// role is the environment variable that makes the test binary act as another program.
+const role = "KICK_TEST_ROLE"
+
+func TestMain(m *testing.M) {
+	switch os.Getenv(role) {
+	case "former leader":
+		_ = os.Setenv(role, "successor")
+		fmt.Println(os.Getpid(), os.Args[1:])
+		fmt.Println(Reexec())
+	case "successor":
+		fmt.Println(os.Getpid(), os.Args[1:])
+	default:
+		os.Exit(m.Run())
 	}
 }

@@ -1,15 +1,17 @@
-package main
+package certificate
 
 import (
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
+
+	"k8s.io/client-go/util/cert"
 )
 
 func TestTheExpiryComesFromTheCertificateOnDisk(t *testing.T) {
 	folder := t.TempDir()
-	read := certificateExpiry(folder)
+	read := ExpiryIn(folder)
 	if expiry, err := read(); err == nil {
 		t.Errorf("a folder without a certificate: %s", expiry)
 	}
@@ -22,11 +24,15 @@ func TestTheExpiryComesFromTheCertificateOnDisk(t *testing.T) {
 			t.Errorf("%q: %s", text, expiry)
 		}
 	}
-	if err := os.WriteFile(file, []byte(issue(t, "a.test").authority), 0o600); err != nil {
+	chain, _, err := cert.GenerateSelfSignedCertKeyWithOptions(cert.SelfSignedCertKeyOptions{Host: "a.test", MaxAge: 2 * time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, chain, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	expiry, err := read()
-	if left := time.Until(expiry); err != nil || left <= 0 || left > time.Hour {
+	if left := time.Until(expiry); err != nil || left <= 0 || left > 2*time.Hour {
 		t.Errorf("%s, %v", expiry, err)
 	}
 }

@@ -1,4 +1,5 @@
-package main
+// Package apiserver waits for an API server that is unreachable or not ready yet.
+package apiserver
 
 import (
 	"context"
@@ -12,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/rest"
 )
 
 const (
@@ -19,13 +21,13 @@ const (
 	askPause = 2 * time.Second
 	// askTimeout limits one attempt.
 	askTimeout = 10 * time.Second
-	// awaitedPause is the time between two log lines about the wait.
-	awaitedPause = time.Minute
+	// logPause is the time between two log lines about the wait.
+	logPause = time.Minute
 )
 
-// awaitServer calls ask until the API server answers or ctx ends. It returns any error that a retry cannot fix.
-func awaitServer(ctx context.Context, log logr.Logger, ask func(context.Context) error) error {
-	sometimes := &rate.Sometimes{First: 1, Interval: awaitedPause}
+// Await calls ask until the API server answers or ctx ends. It returns any error that a retry cannot fix.
+func Await(ctx context.Context, log logr.Logger, ask func(context.Context) error) error {
+	sometimes := &rate.Sometimes{First: 1, Interval: logPause}
 	var answer error
 	_ = wait.PollUntilContextCancel(ctx, askPause, true, func(ctx context.Context) (bool, error) {
 		answer = ask(ctx)
@@ -39,6 +41,21 @@ func awaitServer(ctx context.Context, log logr.Logger, ask func(context.Context)
 		return nil //nolint:nilerr // A shutdown is not a failure.
 	}
 	return answer
+}
+
+// Unavailable returns an error if the API server is not ready and a retry may help. A server that has just started refuses requests
+// that it permits a moment later.
+func Unavailable(ctx context.Context, server rest.Interface) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	err := server.Get().AbsPath("/readyz").MaxRetries(0).Do(ctx).Error()
+	if !unanswered(err) {
+		return nil
+	}
+	if _, answered := errors.AsType[*apierrors.StatusError](err); answered { // The answer lists every check, which is too long to log.
+		return apierrors.NewServiceUnavailable("it is not ready yet")
+	}
+	return err
 }
 
 // unanswered reports whether the API server is unreachable or temporarily unavailable, so that a retry may help. An untrusted

@@ -3,6 +3,7 @@ package main
 import (
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -10,6 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlconfig "sigs.k8s.io/controller-runtime/pkg/config"
+	"sigs.k8s.io/controller-runtime/pkg/metrics/filters"
+	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -35,7 +38,7 @@ func managerOptions(o options, sources *source.Cache) ctrl.Options {
 		LeaderElectionID:              "kick",
 		LeaderElectionNamespace:       o.namespace,
 		LeaderElectionReleaseOnCancel: true,
-		HealthProbeBindAddress:        "0", // serveProbes answers them, even before the manager exists.
+		HealthProbeBindAddress:        "0", // readiness.Probes answers them, even before the manager exists.
 		PprofBindAddress:              o.pprofAddress,
 		Metrics:                       metricsOptions(o),
 		WebhookServer:                 webhook.NewServer(webhook.Options{Port: o.webhookPort, CertDir: o.webhookCertDir}),
@@ -73,3 +76,17 @@ func cacheOptions(namespaces []string, sources *source.Cache) cache.Options {
 		NewInformer:       sources.NewInformer,
 	}
 }
+
+func metricsOptions(o options) metricsserver.Options {
+	served := metricsserver.Options{
+		BindAddress: o.metricsAddress, SecureServing: true, HandlerOpts: []func(*promhttp.HandlerOpts){servePartly},
+	}
+	if o.metricsAuth {
+		served.FilterProvider = filters.WithAuthenticationAndAuthorization
+	}
+	return served
+}
+
+// servePartly serves the other metrics when one collector fails. A replica that cannot list requests then still reports its
+// errors and whether it leads.
+func servePartly(served *promhttp.HandlerOpts) { served.ErrorHandling = promhttp.ContinueOnError }

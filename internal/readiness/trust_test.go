@@ -1,4 +1,4 @@
-package main
+package readiness
 
 import (
 	"net/http"
@@ -45,12 +45,12 @@ func TestAReplicaIsReadyOnceItsCertificateIsTrusted(t *testing.T) {
 			if tc.registered != nil {
 				objects = append(objects, tc.registered)
 			}
-			check := &trust{
-				live:          fake.NewClientBuilder().WithScheme(newScheme()).WithObjects(objects...).Build(),
-				configuration: "kick",
-				address:       tc.serving.serve(t),
+			check := &Trust{
+				Live:          fake.NewClientBuilder().WithObjects(objects...).Build(),
+				Configuration: "kick",
+				Port:          tc.serving.serve(t),
 			}
-			err := check.check(httptest.NewRequest(http.MethodGet, "/readyz", nil))
+			err := check.Check(httptest.NewRequest(http.MethodGet, "/readyz", nil))
 			if tc.want == "" && err != nil {
 				t.Errorf("error %v", err)
 			}
@@ -63,16 +63,16 @@ func TestAReplicaIsReadyOnceItsCertificateIsTrusted(t *testing.T) {
 
 func TestAReplicaOnceReadyStaysSoWithoutAskingAgain(t *testing.T) {
 	ours := issue(t, "kick-webhook.kick-system.svc")
-	live := fake.NewClientBuilder().WithScheme(newScheme()).WithObjects(registration(ours.authority)).Build()
-	check := &trust{live: live, configuration: "kick", address: ours.serve(t)}
+	live := fake.NewClientBuilder().WithObjects(registration(ours.authority)).Build()
+	check := &Trust{Live: live, Configuration: "kick", Port: ours.serve(t)}
 	probe := httptest.NewRequest(http.MethodGet, "/readyz", nil)
-	if err := check.check(probe); err != nil {
+	if err := check.Check(probe); err != nil {
 		t.Fatal(err)
 	}
 	if err := live.Delete(t.Context(), registration("")); err != nil {
 		t.Fatal(err)
 	}
-	if err := check.check(probe); err != nil {
+	if err := check.Check(probe); err != nil {
 		t.Errorf("error %v after the registration is gone", err)
 	}
 }

@@ -1,8 +1,12 @@
-package main
+package telemetry
 
 import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"net"
 	"os"
 	"path/filepath"
@@ -17,44 +21,13 @@ import (
 	"google.golang.org/grpc/credentials"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/cert"
+	"k8s.io/client-go/util/keyutil"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/report"
 	"github.com/kick-dev/kick/internal/testing/collector"
 )
-
-func TestTheEndpointOfTheCollector(t *testing.T) {
-	for text, want := range map[string]string{
-		"":                                  "",
-		"http://collector.observability":    "http://collector.observability:4317",
-		"https://otlp.example.com:443/":     "https://otlp.example.com:443",
-		"HTTP://[::1]:4317":                 "http://[::1]:4317",
-		"collector:4317":                    "has to begin with http://",
-		"10.0.0.1:4317":                     "has to look like http://",
-		"grpc://collector:4317":             "has to begin with http://",
-		"http://":                           "names no host",
-		"http://:4317":                      "names no host",
-		"http://collector:0":                "0 is not a port",
-		"http://collector:70000":            "70000 is not a port",
-		"http://collector:4318/v1/traces":   "has no paths",
-		"http://collector:4317?timeout=10s": "has no paths",
-		"https://kick:token@collector:4317": "OTEL_EXPORTER_OTLP_HEADERS",
-	} {
-		o, err := parseOptions([]string{"--namespace=kick-system", "--otlp-traces-endpoint=" + text})
-		var got string
-		switch {
-		case err != nil && !strings.Contains(err.Error(), "-otlp-traces-endpoint"):
-			t.Errorf("%q: the error does not name the flag: %v", text, err)
-		case err != nil:
-			got = err.Error()
-		case o.tracing.endpoint != nil:
-			got = o.tracing.endpoint.String()
-		}
-		if err == nil && got != want || err != nil && (want == "" || !strings.Contains(got, want)) {
-			t.Errorf("%q is %q, want %q", text, got, want)
-		}
-	}
-}
 
 // startCollector starts a collector and stops it at the end of the test.
 func startCollector(t *testing.T, options ...grpc.ServerOption) *collector.Collector {
@@ -70,12 +43,11 @@ func startCollector(t *testing.T, options ...grpc.ServerOption) *collector.Colle
 // sendTraces sends a number of traces to the endpoint and flushes them.
 func sendTraces(t *testing.T, endpoint string, log logr.Logger, count int) {
 	t.Helper()
-	var o tracingOptions
-	var err error
-	if o.endpoint, err = parseCollector(endpoint); err != nil {
+	address, err := ParseCollector(endpoint)
+	if err != nil {
 		t.Fatal(err)
 	}
-	traces, flush, err := o.start("kick-system", log)
+	traces, flush, err := ExportTraces(address, "kick-system", "v1.2.3", log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +72,7 @@ func endRestarts(traces *report.Traces, count int) {
 }
 
 func TestWithoutAnEndpointThereAreNoTraces(t *testing.T) {
-	traces, flush, err := tracingOptions{}.start("kick-system", quiet)
+	traces, flush, err := ExportTraces(nil, "kick-system", "v1.2.3", quiet)
 	if traces != nil || err != nil {
 		t.Fatalf("%v, %v", traces, err)
 	}
@@ -114,7 +86,7 @@ func TestTracesSayWhichProcessSentThem(t *testing.T) {
 		want        map[string]string
 	}{
 		"outside of a Pod": {nil, map[string]string{
-			"service.name": "kick", "service.version": version, "k8s.namespace.name": "kick-system",
+			"service.name": "kick", "service.version": "v1.2.3", "k8s.namespace.name": "kick-system",
 			"k8s.pod.name": "", "service.instance.id": "",
 		}},
 		"in a Pod": {map[string]string{"POD_NAME": "kick-0"}, map[string]string{
@@ -259,5 +231,31 @@ func TestAnUnreachableCollectorBlocksNothingAndIsLoggedOnce(t *testing.T) {
 	}
 	if dropped != 1 {
 		t.Errorf("the log says %d times that traces are dropped: %q", dropped, log.all())
+	}
+}
+
+// issued is a certificate for one name, which is its own authority.
+type issued struct {
+	certificate    tls.Certificate
+	authority, key string // PEM
+}
+
+func issue(t *testing.T, name string) issued {
+	t.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	own, err := cert.NewSelfSignedCACert(cert.Config{CommonName: name}, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	encoded, err := keyutil.MarshalPrivateKeyToPEM(key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return issued{
+		certificate: tls.Certificate{Certificate: [][]byte{own.Raw}, PrivateKey: key},
+		authority:   string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Raw})), key: string(encoded),
 	}
 }

@@ -1,4 +1,5 @@
-package main
+// Package telemetry sets up the manager's logger and its exporter of traces. Package report decides what they say.
+package telemetry
 
 import (
 	"github.com/go-logr/logr"
@@ -7,9 +8,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 )
 
-// newLogger builds the logger from the flags. Each reconcile and each admission request derives a logger with its own fields, and few
+// NewLogger builds the logger from the flags. Each reconcile and each admission request derives a logger with its own fields, and few
 // of them write a line. The logger therefore encodes fields lazily.
-func newLogger(flags *zap.Options) logr.Logger {
+func NewLogger(flags *zap.Options) logr.Logger {
 	lazy := uberzap.WrapCore(func(core zapcore.Core) zapcore.Core { return lazyCore{core} })
 	return zap.New(zap.UseFlagOptions(flags), func(all *zap.Options) { all.ZapOpts = append(all.ZapOpts, lazy) })
 }

@@ -1,4 +1,4 @@
-package main
+package telemetry
 
 import (
 	"bytes"
@@ -19,7 +19,7 @@ func (s spoken) String() string {
 
 func TestALoggerEncodesItsValuesOnlyWhenItWritesALine(t *testing.T) {
 	var written bytes.Buffer
-	log := newLogger(&zap.Options{DestWriter: &written})
+	log := NewLogger(&zap.Options{DestWriter: &written})
 	var times int
 	parent := log.WithName("controller").WithValues("named", spoken{&times})
 	child := parent.WithValues("more", 2)
@@ -45,7 +45,7 @@ func TestALoggerEncodesItsValuesOnlyWhenItWritesALine(t *testing.T) {
 
 func TestTheLevelOfTheLogIsKept(t *testing.T) {
 	var written bytes.Buffer
-	log := newLogger(&zap.Options{DestWriter: &written, Level: zapcore.Level(-2)}).WithValues("a", 1)
+	log := NewLogger(&zap.Options{DestWriter: &written, Level: zapcore.Level(-2)}).WithValues("a", 1)
 	log.V(3).Info("too small")
 	if written.Len() > 0 {
 		t.Errorf("written: %s", &written)

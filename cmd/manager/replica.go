@@ -1,0 +1,205 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/rest"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
+	"sigs.k8s.io/controller-runtime/pkg/metrics"
+	"sigs.k8s.io/controller-runtime/pkg/webhook"
+
+	"github.com/kick-dev/kick/controllers"
+	"github.com/kick-dev/kick/internal/cluster/apiserver"
+	"github.com/kick-dev/kick/internal/cluster/certificate"
+	"github.com/kick-dev/kick/internal/cluster/servertime"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/watching"
+	"github.com/kick-dev/kick/internal/process"
+	"github.com/kick-dev/kick/internal/readiness"
+	"github.com/kick-dev/kick/internal/report"
+	"github.com/kick-dev/kick/webhooks"
+)
+
+// replica holds the components of one manager process.
+type replica struct {
+	options options
+	config  *rest.Config
+	sources *source.Cache
+	clock   *servertime.Clock
+	watches *watching.Watches
+	traces  *report.Traces
+	// server requests non-resource paths such as /readyz. kinds maps the kinds that the API server serves.
+	server rest.Interface
+	kinds  meta.RESTMapper
+	// mgr and ready are set once the API server has answered.
+	mgr   ctrl.Manager
+	ready readiness.Checks
+	// keeper is nil unless the manager makes its own certificate.
+	keeper *certificate.Keeper
+}
+
+// newReplica sets up the clients. It sends no request.
+func newReplica(o options, traces *report.Traces) (*replica, error) {
+	config, err := ctrl.GetConfig()
+	if err != nil {
+		return nil, fmt.Errorf("find the API server: %w", err)
+	}
+	r := &replica{
+		options: o, config: config, sources: &source.Cache{}, traces: traces, ready: readiness.Checks{},
+		clock: servertime.New(process.LocalClock()), watches: watching.New(clock.RealClock{}),
+	}
+	config.QPS, config.Burst = float32(o.kubeAPIQPS), o.kubeAPIBurst
+	config.UserAgent = "kick/" + version
+	config.Wrap(r.clock.Wrap)
+	config.Wrap(r.watches.Wrap)
+	connections, err := rest.HTTPClientFor(config)
+	if err != nil {
+		return nil, fmt.Errorf("set up the connection to the API server: %w", err)
+	}
+	if r.kinds, err = apiutil.NewDynamicRESTMapper(config, connections); err != nil {
+		return nil, fmt.Errorf("set up the discovery of kinds: %w", err)
+	}
+	answers, err := discovery.NewDiscoveryClientForConfigAndClient(config, connections)
+	if err != nil {
+		return nil, fmt.Errorf("set up the clock: %w", err)
+	}
+	r.server = answers.RESTClient()
+	// Every authenticated user may read the version, and the response has a Date header.
+	r.clock.AskWith(func(ctx context.Context) error { return r.server.Get().AbsPath("/version").Do(ctx).Error() })
+	return r, nil
+}
+
+// discover checks that the API server is ready, and discovers the kinds that the manager needs.
+func (r *replica) discover(ctx context.Context) error {
+	if err := apiserver.Unavailable(ctx, r.server); err != nil {
+		return err
+	}
+	for object := range cacheOptions(nil, r.sources).ByObject {
+		if _, err := apiutil.IsObjectNamespaced(object, newScheme(), r.kinds); err != nil {
+			return fmt.Errorf("ask the API server for its kinds: %w", err)
+		}
+	}
+	return nil
+}
+
+// assemble creates the manager and adds the controllers and the webhooks.
+func (r *replica) assemble() error {
+	settings := managerOptions(r.options, r.sources)
+	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return r.kinds, nil }
+	err := r.serveSelfSigned(&settings)
+	if err != nil {
+		return fmt.Errorf("set up the certificate: %w", err)
+	}
+	if r.mgr, err = ctrl.NewManager(r.config, settings); err != nil {
+		return fmt.Errorf("set up the manager: %w", err)
+	}
+	if err := report.RegisterBuild(metrics.Registry, version); err != nil {
+		return fmt.Errorf("register the version: %w", err)
+	}
+	if err := report.RegisterLeader(metrics.Registry, r.mgr.Elected()); err != nil {
+		return fmt.Errorf("register the leader: %w", err)
+	}
+	if err := r.addControllers(); err != nil {
+		return fmt.Errorf("set up the controllers: %w", err)
+	}
+	r.ready.Add("caches", readiness.CachesSynced(r.mgr.GetCache()))
+	r.ready.Add("watches", r.watches.Check)
+	if !r.options.webhook {
+		return nil
+	}
+	return r.addWebhooks()
+}
+
+func (r *replica) addControllers() error {
+	o := r.options
+	return controllers.SetupWithManager(r.mgr, controllers.Options{
+		Namespace:             o.namespace,
+		WatchNamespaces:       cachedNamespaces(o),
+		Sources:               r.sources.Reader(r.mgr.GetCache()),
+		RequestTTL:            o.requestTTL,
+		HistoryTTL:            o.historyTTL,
+		Workers:               o.workers,
+		MaxConcurrentRestarts: o.maxConcurrent,
+		OverrideUnchecked:     !o.webhook,
+		GitOps:                o.gitOps,
+		Notifying:             o.notifications,
+		Traces:                r.traces,
+		Clock:                 r.clock,
+	})
+}
+
+// addWebhooks adds the admission webhooks and their readiness checks.
+func (r *replica) addWebhooks() error {
+	o := r.options
+	err := webhooks.SetupWithManager(r.mgr, webhooks.Options{
+		Namespace:       o.namespace,
+		WatchNamespaces: cachedNamespaces(o),
+		ServiceAccount:  o.serviceAccount,
+		Exempt:          o.exempt,
+		Clock:           r.clock,
+		Sight:           func() error { return r.watches.Check(nil) },
+	})
+	if err != nil {
+		return fmt.Errorf("set up the webhooks: %w", err)
+	}
+	expiry := certificate.ExpiryIn(o.webhookCertDir)
+	if r.keeper != nil {
+		expiry = r.keeper.Expiry
+		if err := r.mgr.Add(r.keeper); err != nil {
+			return fmt.Errorf("add the keeper of the certificate: %w", err)
+		}
+	}
+	if err := report.RegisterCertificate(metrics.Registry, expiry); err != nil {
+		return fmt.Errorf("register the webhook's certificate: %w", err)
+	}
+	r.ready.Add("webhook", readiness.Serving{Port: o.webhookPort, CertDir: o.webhookCertDir, Clock: clock.RealClock{}}.Check)
+	if o.webhookConfiguration != "" {
+		trust := &readiness.Trust{Live: r.mgr.GetAPIReader(), Configuration: o.webhookConfiguration, Port: o.webhookPort}
+		r.ready.Add("trust", trust.Check)
+	}
+	return nil
+}
+
+// cachedNamespaces returns the namespaces to cache, or nil for all. They include KICK's own, so that the status of a policy there can
+// report that it manages nothing.
+func cachedNamespaces(o options) []string {
+	if len(o.watchNamespaces) == 0 {
+		return nil
+	}
+	return append(slices.Clone(o.watchNamespaces), o.namespace)
+}
+
+// serveSelfSigned makes the webhook server take its certificate from a keeper. The certificate stays in memory: a mounted Secret
+// lags by a minute, and an emptyDir holds up `kubectl drain`. The chart's selfsigned.yaml grants the keeper's rights. They have no
+// markers, because other installations must not get them.
+func (r *replica) serveSelfSigned(settings *ctrl.Options) error {
+	o := r.options
+	if o.webhookCertSecret == "" {
+		return nil
+	}
+	live, err := client.New(r.config, client.Options{Scheme: settings.Scheme, Mapper: r.kinds})
+	if err != nil {
+		return err
+	}
+	r.keeper = &certificate.Keeper{
+		Client:       live,
+		Secret:       client.ObjectKey{Namespace: o.namespace, Name: o.webhookCertSecret},
+		Registration: o.webhookConfiguration,
+		Host:         o.webhookService + "." + o.namespace + ".svc",
+		Now:          r.clock.Now,
+		Log:          ctrl.Log.WithName("certificate"),
+	}
+	settings.WebhookServer = webhook.NewServer(webhook.Options{
+		Port: o.webhookPort, TLSOpts: []func(*tls.Config){func(config *tls.Config) { config.GetCertificate = r.keeper.Serve }},
+	})
+	return nil
+}

@@ -1,0 +1,26 @@
+// Package process holds what the manager asks of its operating system: the node's clock, and a new start after a lost lead.
+package process
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+)
+
+// LostLead reports whether the manager stopped because it could not renew its Lease. controller-runtime signals that only by this
+// text.
+func LostLead(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "leader election lost")
+}
+
+// Reexec executes the program again in this process, with the same arguments and environment. The kernel first ends every thread
+// and connection, so none of the former leader's work continues. The container does not exit, which avoids the kubelet's back-off.
+// Reexec returns only on failure.
+func Reexec() error {
+	program, err := os.Executable()
+	if err == nil {
+		err = syscall.Exec(program, os.Args, os.Environ())
+	}
+	return fmt.Errorf("begin anew after the lead was lost: %w", err)
+}

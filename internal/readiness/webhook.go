@@ -1,0 +1,108 @@
+package readiness
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"path/filepath"
+	"strconv"
+	"sync/atomic"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// Serving checks that the webhooks answer over TLS, with a certificate that the API server will accept.
+type Serving struct {
+	Port    int
+	CertDir string
+	Clock   clock.PassiveClock
+}
+
+// Check implements healthz.Checker. The served certificate has to be valid now and match the file. During a renewal the files may not
+// form a pair, and the last good pair keeps serving. A certificate that the manager makes has no files.
+func (s Serving) Check(r *http.Request) error {
+	served, err := s.served(r.Context())
+	if err != nil {
+		return fmt.Errorf("the webhook does not answer: %w", err)
+	}
+	if now := s.Clock.Now(); now.Before(served.NotBefore) || now.After(served.NotAfter) {
+		return fmt.Errorf("the webhook serves a certificate that is valid from %s to %s only", served.NotBefore, served.NotAfter)
+	}
+	pair, err := tls.LoadX509KeyPair(filepath.Join(s.CertDir, "tls.crt"), filepath.Join(s.CertDir, "tls.key"))
+	if err != nil {
+		return nil //nolint:nilerr // the last good pair still serves
+	}
+	if !bytes.Equal(pair.Certificate[0], served.Raw) {
+		return errors.New("the webhook does not serve the certificate on disk yet")
+	}
+	return nil
+}
+
+// served returns the certificate that this replica's own server presents, without verifying it.
+func (s Serving) served(ctx context.Context) (*x509.Certificate, error) {
+	dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}
+	connection, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(s.Port)))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = connection.Close() }()
+	return connection.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
+}
+
+// A replica reads the registration that its readiness depends on, and no other.
+//
+// +kubebuilder:rbac:groups=admissionregistration.k8s.io,resources=validatingwebhookconfigurations,verbs=get,resourceNames=kick
+
+// Trust checks that the webhooks' registration holds the CA of the served certificate. If a replica were ready earlier, the API server
+// would refuse the first policy with "unknown authority".
+type Trust struct {
+	Live          client.Reader
+	Configuration string
+	Port          int
+	// seen is set once the check has passed. After that the issuer maintains the certificate, and taking a working replica out of
+	// service would not help.
+	seen atomic.Bool
+}
+
+// Check implements healthz.Checker.
+func (t *Trust) Check(r *http.Request) error {
+	if t.seen.Load() {
+		return nil
+	}
+	registered := &admissionv1.ValidatingWebhookConfiguration{}
+	if err := t.Live.Get(r.Context(), types.NamespacedName{Name: t.Configuration}, registered); err != nil {
+		return fmt.Errorf("read the registration of the webhooks: %w", err)
+	}
+	for i := range registered.Webhooks {
+		if err := t.handshake(r.Context(), &registered.Webhooks[i]); err != nil {
+			return fmt.Errorf("the registration of webhook %s does not trust the certificate: %w", registered.Webhooks[i].Name, err)
+		}
+	}
+	t.seen.Store(true)
+	return nil
+}
+
+// handshake opens a connection to this replica the way the API server does for a webhook.
+func (t *Trust) handshake(ctx context.Context, hook *admissionv1.ValidatingWebhook) error {
+	authorities := x509.NewCertPool()
+	if !authorities.AppendCertsFromPEM(hook.ClientConfig.CABundle) {
+		return errors.New("it holds no CA yet")
+	}
+	dialer := tls.Dialer{Config: &tls.Config{RootCAs: authorities, MinVersion: tls.VersionTLS12}}
+	if service := hook.ClientConfig.Service; service != nil {
+		dialer.Config.ServerName = service.Name + "." + service.Namespace + ".svc"
+	}
+	connection, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort("localhost", strconv.Itoa(t.Port)))
+	if err != nil {
+		return err
+	}
+	return connection.Close()
+}
