@@ -2,6 +2,7 @@ package webhooks
 
 import (
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -58,7 +59,9 @@ func FuzzGuardJudge(f *testing.F) {
 		got := judge(w)
 
 		set := w.updated != nil && (w.old == nil || *w.old != *w.updated)
-		enforced := slices.ContainsFunc(w.guards, func(g guarding) bool { return strictness(g.mode) == strictness(v1alpha1.GuardEnforce) && !g.dryRun })
+		enforced := slices.ContainsFunc(w.guards, func(g policy.Policy) bool {
+			return g.Guard != v1alpha1.GuardWarn && g.Guard != v1alpha1.GuardOff && !g.DryRun
+		})
 		known := w.historyRead && slices.Contains(w.history, updated)
 		switch {
 		case !set || w.own || w.exempt || len(w.guards) == 0:
@@ -66,7 +69,7 @@ func FuzzGuardJudge(f *testing.F) {
 				t.Errorf("%+v: %+v, must be allowed", w, got)
 			}
 		case got.effect == deny:
-			if !enforced || known || !w.historyRead || got.policy == "" {
+			if !enforced || known || !w.historyRead || got.policy.Name == "" {
 				t.Errorf("%+v: %+v, must not be denied", w, got)
 			}
 		case got.effect == readHistory:
@@ -74,19 +77,19 @@ func FuzzGuardJudge(f *testing.F) {
 				t.Errorf("%+v: asks for the history again", w)
 			}
 		}
-		if again := judge(w); again != got {
+		if again := judge(w); !reflect.DeepEqual(again, got) {
 			t.Errorf("judged %+v, then %+v", got, again)
 		}
 	})
 }
 
 // guardsFrom makes up to two policies of six bits.
-func guardsFrom(bits uint8) []guarding {
+func guardsFrom(bits uint8) []policy.Policy {
 	modes := []v1alpha1.GuardMode{v1alpha1.GuardEnforce, v1alpha1.GuardWarn, v1alpha1.GuardOff, ""}
-	var guards []guarding
+	var guards []policy.Policy
 	for _, name := range []string{"a", "b"} {
 		if bits&8 != 0 {
-			guards = append(guards, guarding{policy: name, mode: modes[bits&3], suspended: bits&4 != 0, dryRun: bits&12 == 12})
+			guards = append(guards, policy.Policy{Name: name, Guard: modes[bits&3], Suspended: bits&4 != 0, DryRun: bits&12 == 12})
 		}
 		bits >>= 4
 	}

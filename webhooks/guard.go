@@ -17,6 +17,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
 
@@ -82,7 +83,7 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
 	var change *edit
-	if deciding, _ := strictest(judged.guards); deciding.mode == v1alpha1.GuardRedirect {
+	if deciding, _ := policy.Strictest(judged.guards); deciding.Guard == v1alpha1.GuardRedirect {
 		if change, err = decodeEdit(request, stampAnnotation(old, updated)); err != nil {
 			return admission.Errored(http.StatusBadRequest, err)
 		}
@@ -166,7 +167,7 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 		momentary: momentary(updated.stamp(annotation), g.clock.Now()),
 	}
 	policies, err := g.scopes.Policies(ctx, request.Namespace)
-	judged.guards = guardsOf(policies, old.Metadata.Labels, updated.Metadata.Labels)
+	judged.guards = policy.Guards(policies, old.Metadata.Labels, updated.Metadata.Labels)
 	return judged, err
 }
 
@@ -186,8 +187,8 @@ func answer(decision verdict, request admission.Request) admission.Response {
 // audited adds the rule and the policy of a verdict for the audit log.
 func audited(response admission.Response, decision verdict) admission.Response {
 	response.AuditAnnotations = map[string]string{auditRule: string(decision.rule)}
-	if decision.policy != "" {
-		response.AuditAnnotations[auditPolicy] = decision.policy
+	if decision.policy.Name != "" {
+		response.AuditAnnotations[auditPolicy] = decision.policy.Name
 	}
 	return response
 }

@@ -15,15 +15,14 @@ func command(verb string, request admission.Request) string {
 }
 
 // named names a policy, and says so if it restarts nothing at present.
-func (g guarding) named() string {
-	title := policy.Policy{Name: g.policy, Cluster: g.cluster}.Title()
+func named(p policy.Policy) string {
 	switch {
-	case g.suspended:
-		return title + " (suspended)"
-	case g.dryRun:
-		return title + " (a dry run)"
+	case p.Suspended:
+		return p.Title() + " (suspended)"
+	case p.DryRun:
+		return p.Title() + " (a dry run)"
 	default:
-		return title
+		return p.Title()
 	}
 }
 
@@ -31,10 +30,10 @@ func (g guarding) named() string {
 func objection(of verdict) string {
 	switch {
 	case of.rule == ruleDeclared:
-		return of.named() + " cannot redirect a restartedAt in a manifest. Remove it, and run:"
+		return named(of.policy) + " cannot redirect a restartedAt in a manifest. Remove it, and run:"
 	case of.effect == deny:
-		return of.named() + " decides when this restarts. Run:"
+		return named(of.policy) + " decides when this restarts. Run:"
 	default:
-		return "this restart bypasses " + of.named() + ". To ask KICK instead:"
+		return "this restart bypasses " + named(of.policy) + ". To ask KICK instead:"
 	}
 }

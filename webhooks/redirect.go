@@ -87,6 +87,6 @@ func (r *redirector) when(ctx context.Context, written admission.Request, decisi
 	case len(scope.Policies) > 1:
 		return "when its policies permit"
 	default:
-		return "when " + decision.named() + " permits"
+		return "when " + named(decision.policy) + " permits"
 	}
 }

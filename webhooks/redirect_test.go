@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/wish"
 	"github.com/kick-dev/kick/internal/report"
 )
@@ -41,7 +42,7 @@ func TestRedirectTakesOnlyPlainRestarts(t *testing.T) {
 		"beside Warn":                 {beside(v1alpha1.GuardWarn), redirect, ruleForeignRestart},
 		"beside Off":                  {beside(v1alpha1.GuardOff), redirect, ruleForeignRestart},
 	} {
-		w := foreign(func(w *write) { w.guards = []guarding{redirecting} })
+		w := foreign(func(w *write) { w.guards = []policy.Policy{redirecting} })
 		tc.edit(&w)
 		if got := judge(w); got.effect != tc.effect || got.rule != tc.rule {
 			t.Errorf("%s: %+v, want effect %d by %s", name, got, tc.effect, tc.rule)

@@ -1,11 +1,8 @@
 package webhooks
 
 import (
-	"cmp"
 	"slices"
 	"time"
-
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -22,17 +19,10 @@ type write struct {
 	// rolls is true if the Pod template changes in more than the stamp. declared is true if the stamp comes from an applied manifest.
 	rolls, declared bool
 	// guards are the policies that select the workload.
-	guards []guarding
+	guards []policy.Policy
 	// history holds the values that revisions of the workload carry. It is read only where the verdict depends on it.
 	history     []string
 	historyRead bool
-}
-
-// guarding holds the settings of a policy that the guard needs.
-type guarding struct {
-	policy                     string
-	mode                       v1alpha1.GuardMode
-	cluster, suspended, dryRun bool
 }
 
 // rule names the reason of a verdict.
@@ -77,12 +67,12 @@ const (
 type verdict struct {
 	effect effect
 	rule   rule
-	guarding
+	policy policy.Policy
 }
 
 // judge applies the rules to an update of a workload.
 func judge(w write) verdict {
-	deciding, guarded := strictest(w.guards)
+	deciding, guarded := policy.Strictest(w.guards)
 	switch {
 	case w.updated == nil && w.old == nil, w.updated != nil && w.old != nil && *w.updated == *w.old:
 		return verdict{rule: ruleUnchanged}
@@ -92,30 +82,30 @@ func judge(w write) verdict {
 		return verdict{rule: ruleOwnAccount}
 	case w.exempt:
 		return verdict{rule: ruleExempt}
-	case !guarded || deciding.mode == v1alpha1.GuardOff:
-		return verdict{rule: ruleNotGuarded, guarding: deciding}
+	case !guarded || deciding.Guard == v1alpha1.GuardOff:
+		return verdict{rule: ruleNotGuarded, policy: deciding}
 	case !w.historyRead && !w.momentary:
 		return verdict{effect: readHistory}
 	case slices.Contains(w.history, *w.updated):
-		return verdict{rule: ruleKnownRevision, guarding: deciding}
+		return verdict{rule: ruleKnownRevision, policy: deciding}
 	default:
 		return judgeForeign(w, deciding)
 	}
 }
 
 // judgeForeign applies the deciding policy to a foreign restart.
-func judgeForeign(w write, deciding guarding) verdict {
+func judgeForeign(w write, deciding policy.Policy) verdict {
 	switch {
-	case deciding.mode == v1alpha1.GuardWarn:
-		return verdict{effect: warn, rule: ruleForeignRestart, guarding: deciding}
-	case deciding.mode != v1alpha1.GuardRedirect:
-		return verdict{effect: deny, rule: ruleForeignRestart, guarding: deciding}
+	case deciding.Guard == v1alpha1.GuardWarn:
+		return verdict{effect: warn, rule: ruleForeignRestart, policy: deciding}
+	case deciding.Guard != v1alpha1.GuardRedirect:
+		return verdict{effect: deny, rule: ruleForeignRestart, policy: deciding}
 	case w.rolls:
-		return verdict{rule: ruleNewTemplate, guarding: deciding}
+		return verdict{rule: ruleNewTemplate, policy: deciding}
 	case w.declared:
-		return verdict{effect: deny, rule: ruleDeclared, guarding: deciding}
+		return verdict{effect: deny, rule: ruleDeclared, policy: deciding}
 	default:
-		return verdict{effect: redirect, rule: ruleForeignRestart, guarding: deciding}
+		return verdict{effect: redirect, rule: ruleForeignRestart, policy: deciding}
 	}
 }
 
@@ -130,77 +120,4 @@ func momentary(value *string, now time.Time) bool {
 	}
 	at, err := time.Parse(time.RFC3339Nano, *value)
 	return err == nil && at.Nanosecond() == 0 && now.Sub(at).Abs() <= moment
-}
-
-// strictest returns the deciding policy, false if there is none. Active policies come first, then dry runs, then suspended
-// policies. Among equals the strictest guard wins. A dry run only warns.
-func strictest(policies []guarding) (guarding, bool) {
-	ordered := slices.Clone(policies)
-	for i := range ordered {
-		if ordered[i].dryRun && strictness(ordered[i].mode) > strictness(v1alpha1.GuardWarn) {
-			ordered[i].mode = v1alpha1.GuardWarn
-		}
-	}
-	slices.SortFunc(ordered, func(a, b guarding) int {
-		return cmp.Or(
-			cmp.Compare(rank(a), rank(b)),
-			-cmp.Compare(strictness(a.mode), strictness(b.mode)),
-			cmp.Compare(a.policy, b.policy))
-	})
-	if len(ordered) == 0 {
-		return guarding{}, false
-	}
-	return ordered[0], true
-}
-
-// rank ranks policies. Only the lowest rank counts. A suspended cluster policy stays in force beside active ones.
-func rank(g guarding) int {
-	switch {
-	case g.suspended && !g.cluster:
-		return 2
-	case g.dryRun:
-		return 1
-	default:
-		return 0
-	}
-}
-
-// strictness orders the modes. An unknown mode counts as the default, Enforce.
-func strictness(mode v1alpha1.GuardMode) int {
-	switch mode {
-	case v1alpha1.GuardOff:
-		return 0
-	case v1alpha1.GuardWarn:
-		return 1
-	case v1alpha1.GuardRedirect:
-		return 2
-	default:
-		return 3
-	}
-}
-
-// guardsOf returns the policies that reach the workload before or after the write. Removing a label in the same write
-// therefore does not bypass the guard.
-func guardsOf(policies []policy.Policy, old, updated labels.Set) []guarding {
-	var managing, restraining []guarding
-	for _, p := range policies {
-		guard := guarding{policy: p.Name, mode: p.Guard, cluster: p.Cluster, suspended: p.Suspended, dryRun: p.DryRun}
-		stays := p.Reaches(updated, policies)
-		if guard.mode == v1alpha1.GuardRedirect && !stays {
-			guard.mode = v1alpha1.GuardEnforce // The policy could not make the restart any more.
-		}
-		switch {
-		case !stays && !p.Reaches(old, policies):
-		case p.OnlyRestrains:
-			restraining = append(restraining, guard)
-		default:
-			managing = append(managing, guard)
-		}
-	}
-	// A policy that only restrains can only tighten the guard. A redirected restart waits for it anyway, and a dry run has no restart
-	// to send people to.
-	deciding, _ := strictest(managing)
-	return append(managing, slices.DeleteFunc(restraining, func(g guarding) bool {
-		return g.dryRun || deciding.dryRun || deciding.mode == v1alpha1.GuardRedirect || strictness(g.mode) <= strictness(deciding.mode)
-	})...)
 }

@@ -11,23 +11,27 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-func enforcing(name string) guarding { return guarding{policy: name, mode: v1alpha1.GuardEnforce} }
+func enforcing(name string) policy.Policy {
+	return policy.Policy{Name: name, Guard: v1alpha1.GuardEnforce}
+}
 
-func with(guard guarding, edit func(*guarding)) guarding {
+func with(guard policy.Policy, edit func(*policy.Policy)) policy.Policy {
 	edit(&guard)
 	return guard
 }
 
-func mode(mode v1alpha1.GuardMode) func(*guarding) { return func(g *guarding) { g.mode = mode } }
+func mode(mode v1alpha1.GuardMode) func(*policy.Policy) {
+	return func(g *policy.Policy) { g.Guard = mode }
+}
 
-func suspended(g *guarding) { g.suspended = true }
+func suspended(g *policy.Policy) { g.Suspended = true }
 
-func dry(g *guarding) { g.dryRun = true }
+func dry(g *policy.Policy) { g.DryRun = true }
 
 // foreign is a foreign restart of a managed workload; each row changes one thing about it.
 func foreign(edit func(*write)) write {
 	w := write{
-		old: new("1"), updated: new("2"), guards: []guarding{enforcing("web")},
+		old: new("1"), updated: new("2"), guards: []policy.Policy{enforcing("web")},
 		history: []string{"0", "1"}, historyRead: true,
 	}
 	edit(&w)
@@ -58,7 +62,7 @@ func TestOnlyTheCurrentWholeSecondIsMomentary(t *testing.T) {
 }
 
 func TestTheGuardRefusesForeignRestartsAndNothingElse(t *testing.T) {
-	guards := func(guards ...guarding) func(*write) { return func(w *write) { w.guards = guards } }
+	guards := func(guards ...policy.Policy) func(*write) { return func(w *write) { w.guards = guards } }
 	for name, tc := range map[string]struct {
 		edit   func(*write)
 		effect effect
@@ -98,8 +102,8 @@ func TestTheGuardRefusesForeignRestartsAndNothingElse(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := judge(foreign(tc.edit))
-			if got.effect != tc.effect || got.rule != tc.rule || got.policy != tc.policy {
-				t.Errorf("effect %d by %q of policy %q, want %d by %q of %q", got.effect, got.rule, got.policy, tc.effect, tc.rule, tc.policy)
+			if got.effect != tc.effect || got.rule != tc.rule || got.policy.Name != tc.policy {
+				t.Errorf("effect %d by %q of policy %q, want %d by %q of %q", got.effect, got.rule, got.policy.Name, tc.effect, tc.rule, tc.policy)
 			}
 		})
 	}
@@ -125,11 +129,11 @@ func TestAPolicyGuardsWhatItSelectsBeforeOrAfterTheWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := ""
-			for i, guard := range guardsOf(policies, tc.old, tc.updated) {
+			for i, guard := range policy.Guards(policies, tc.old, tc.updated) {
 				if i > 0 {
 					got += " "
 				}
-				got += guard.policy
+				got += guard.Name
 			}
 			if got != tc.want {
 				t.Errorf("guarded by %q, want %q", got, tc.want)
@@ -163,7 +167,7 @@ func TestAPolicyOfTheNamespaceCannotWeakenTheGuardOfAClusterPolicy(t *testing.T)
 		if tc.own != nil {
 			policies = append(policies, parse(t, &v1alpha1.KickPolicy{Spec: *tc.own}))
 		}
-		if got := judge(write{updated: new("now"), momentary: true, guards: guardsOf(policies, nil, nil)}); got.effect != tc.want {
+		if got := judge(write{updated: new("now"), momentary: true, guards: policy.Guards(policies, nil, nil)}); got.effect != tc.want {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
