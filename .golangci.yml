@@ -53,21 +53,61 @@ linters:
           files:
           - "**/internal/core/**/*.go"
           - "!$test"
-          deny:
-          - {pkg: context, desc: "the core is pure: it waits for nothing"}
-          - {pkg: os, desc: "the core is pure: it reads no files and no environment"}
-          - {pkg: net$, desc: "the core is pure: it has no network"}
-          - {pkg: net/http, desc: "the core is pure: it has no network"}
-          - {pkg: log, desc: "the core is pure: it returns what there is to say"}
-          - {pkg: github.com/go-logr, desc: "the core is pure: it returns what there is to say"}
-          - {pkg: github.com/prometheus, desc: "the core is pure: internal/report counts"}
-          - {pkg: k8s.io/client-go, desc: "the core is pure: internal/cluster holds the client"}
-          - {pkg: sigs.k8s.io/controller-runtime, desc: "the core is pure: internal/cluster holds the client"}
-          - {pkg: github.com/kick-dev/kick/cmd, desc: "the core imports no other room but api/"}
-          - {pkg: github.com/kick-dev/kick/controllers, desc: "the core imports no other room but api/"}
-          - {pkg: github.com/kick-dev/kick/webhooks, desc: "the core imports no other room but api/"}
-          - {pkg: github.com/kick-dev/kick/internal/cluster, desc: "the core imports no other room but api/"}
-          - {pkg: github.com/kick-dev/kick/internal/report, desc: "the core imports no other room but api/"}
+          # The core is pure: it has no context, files, network, log, metrics or client. A name without $ is a prefix.
+          list-mode: strict
+          allow:
+          - github.com/kick-dev/kick/api
+          - github.com/kick-dev/kick/internal/core
+          - bytes$
+          - cmp$
+          - crypto/ecdsa$
+          - crypto/elliptic$
+          - crypto/hmac$
+          - crypto/sha256$
+          - crypto/x509$
+          - crypto/x509/pkix$
+          - encoding/base64$
+          - encoding/binary$
+          - encoding/hex$
+          - encoding/json$
+          - encoding/pem$
+          - errors$
+          - fmt$
+          - hash$
+          - hash/fnv$
+          - io$
+          - iter$
+          - maps$
+          - math$
+          - math/big$
+          - math/bits$
+          - net/url$
+          - path$
+          - regexp$
+          - slices$
+          - sort$
+          - strconv$
+          - strings$
+          - sync$
+          - time$
+          - unicode$
+          - unicode/utf8$
+          - github.com/agnivade/levenshtein
+          - github.com/dlclark/regexp2
+          - github.com/gobwas/glob
+          - github.com/robfig/cron/v3
+          - k8s.io/api/
+          - k8s.io/apimachinery/pkg/api/equality
+          - k8s.io/apimachinery/pkg/api/meta
+          - k8s.io/apimachinery/pkg/apis/meta/v1
+          - k8s.io/apimachinery/pkg/labels
+          - k8s.io/apimachinery/pkg/types
+          - k8s.io/apimachinery/pkg/util/duration
+          - k8s.io/apimachinery/pkg/util/intstr
+          - k8s.io/apimachinery/pkg/util/sets
+          - k8s.io/apimachinery/pkg/util/validation
+          - k8s.io/apimachinery/pkg/util/wait
+          - k8s.io/utils/ptr
         cluster:
           files:
           - "**/internal/cluster/**/*.go"
