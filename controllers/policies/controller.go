@@ -4,6 +4,7 @@ package policies
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -20,6 +21,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/schedule"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -55,7 +57,11 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	again := r.setOpenings(&status, parsed)
 	result, err := r.count(ctx, &status, present, parsed)
 	showMiss(&status)
-	r.setCurrent(&status, present, parsed.Schedule)
+	if slices.ContainsFunc(parsed.Schedule.Windows(), func(w schedule.Window) bool { return w.Dates() != "" }) {
+		r.set(&status, present, scheduleCurrent(parsed.Schedule.Over(r.Now())))
+	} else {
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionScheduleCurrent)
+	}
 	if again > 0 && (result.RequeueAfter == 0 || again < result.RequeueAfter) {
 		result.RequeueAfter = again
 	}
@@ -170,7 +176,7 @@ func (r *Controller) count(
 	if early && matchReason(status) == v1alpha1.ReasonMatched {
 		return ctrl.Result{RequeueAfter: wait}, nil
 	}
-	found, err := r.survey(ctx, present, parsed)
+	found, err := takeSurvey(ctx, r.Scopes, present, parsed)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
@@ -182,7 +188,7 @@ func (r *Controller) count(
 	}
 	r.sampled[name] = r.Now()
 	status.MatchedWorkloads, status.ObservedSources = &found.workloads, &found.sources
-	r.setExclusive(status, present, found.shared)
-	r.setMatch(status, present, found.match)
+	r.set(status, present, scopeExclusive(found.shared))
+	r.set(status, present, selectorsMatch(found.match))
 	return ctrl.Result{}, nil
 }

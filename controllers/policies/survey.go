@@ -2,15 +2,13 @@ package policies
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -25,20 +23,20 @@ type survey struct {
 	match  selection.Finding
 }
 
-func (r *Controller) survey(ctx context.Context, present v1alpha1.Policy, parsed policy.Policy) (survey, error) {
+func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Policy, parsed policy.Policy) (survey, error) {
 	switch {
-	case present.GetNamespace() == r.Scopes.Reserved:
+	case present.GetNamespace() == scopes.Reserved:
 		return survey{match: selection.Finding{Reason: v1alpha1.ReasonReservedNamespace, Message: "no policy selects anything here"}}, nil
 	case !parsed.SelectorsValid:
 		return survey{match: selection.Finding{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector does not parse"}}, nil
 	}
-	t := tally{shared: map[string]int{}, consumed: map[source.Key]labels.Set{}}
-	namespaces, err := r.Scopes.NamespacesOf(ctx, present)
+	t := tally{scopes: scopes, shared: map[string]int{}, consumed: map[source.Key]labels.Set{}}
+	namespaces, err := scopes.NamespacesOf(ctx, present)
 	if len(namespaces) == 0 {
 		return survey{match: selection.NoNamespace}, err
 	}
 	for _, namespace := range namespaces {
-		if err := r.add(ctx, &t, namespace, parsed); err != nil {
+		if err := t.add(ctx, namespace, parsed); err != nil {
 			return survey{}, err
 		}
 	}
@@ -57,6 +55,7 @@ func (r *Controller) survey(ctx context.Context, present v1alpha1.Policy, parsed
 
 // tally collects the facts for a survey.
 type tally struct {
+	scopes     *facts.Scopes
 	candidates []selection.Candidate
 	selected   int32
 	shared     map[string]int
@@ -64,13 +63,13 @@ type tally struct {
 	consumed map[source.Key]labels.Set
 }
 
-// add adds the workloads of a namespace to a tally.
-func (r *Controller) add(ctx context.Context, t *tally, namespace string, parsed policy.Policy) error {
-	policies, err := r.Scopes.Policies(ctx, namespace)
+// add adds the workloads of a namespace.
+func (t *tally) add(ctx context.Context, namespace string, parsed policy.Policy) error {
+	policies, err := t.scopes.Policies(ctx, namespace)
 	if err != nil {
 		return err
 	}
-	list, err := r.Scopes.Workloads.InNamespace(ctx, namespace)
+	list, err := t.scopes.Workloads.InNamespace(ctx, namespace)
 	if err != nil {
 		return err
 	}
@@ -85,18 +84,18 @@ func (r *Controller) add(ctx context.Context, t *tally, namespace string, parsed
 				t.shared[other.Name]++
 			}
 		}
-		if err := r.addSources(ctx, t, w); err != nil {
+		if err := t.addSources(ctx, w); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// addSources adds the existing sources of a workload to a tally.
-func (r *Controller) addSources(ctx context.Context, t *tally, w *workload.Workload) error {
+// addSources adds the existing sources of a workload.
+func (t *tally) addSources(ctx context.Context, w *workload.Workload) error {
 	for _, reference := range w.References() {
 		key := source.Key{Namespace: w.Key.Namespace, Source: reference.Source}
-		metadata, err := r.Scopes.Sources.Metadata(ctx, key)
+		metadata, err := t.scopes.Sources.Metadata(ctx, key)
 		if err != nil {
 			return err
 		}
@@ -105,29 +104,4 @@ func (r *Controller) addSources(ctx context.Context, t *tally, w *workload.Workl
 		}
 	}
 	return nil
-}
-
-// maxShared is how many other policies a message names.
-const maxShared = 8
-
-// setExclusive names the other policies that share workloads with this policy. An overlap is not a fault.
-func (r *Controller) setExclusive(status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, shared map[string]int) {
-	condition := metav1.Condition{
-		Type: v1alpha1.ConditionScopeExclusive, Status: metav1.ConditionTrue,
-		Reason: v1alpha1.ReasonNoOverlap, Message: "no other policy selects a workload of this one",
-	}
-	if len(shared) > 0 {
-		condition.Status, condition.Reason = metav1.ConditionFalse, v1alpha1.ReasonSharedWorkloads
-		var others []string
-		for _, name := range slices.Sorted(maps.Keys(shared)) {
-			if len(others) == maxShared {
-				others = append(others, fmt.Sprintf("%d more policies", len(shared)-maxShared))
-				break
-			}
-			others = append(others, fmt.Sprintf("%s (%d)", name, shared[name]))
-		}
-		condition.Message = "other policies, all of which have to permit a restart, select workloads of this one too: " +
-			strings.Join(others, ", ")
-	}
-	r.set(status, present, condition)
 }

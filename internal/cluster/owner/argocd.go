@@ -189,44 +189,40 @@ func parseSettings(_ Options, object *unstructured.Unstructured) any {
 }
 
 // argoCD gathers what Argo CD says about a workload.
-func (r *Reader) argoCD(w *gitops.Workload) gitops.ArgoCD {
-	facts := gitops.ArgoCD{
-		Availability:      r.availability(kinds[applicationKind].provider),
-		LocalDestinations: r.options.LocalDestinations,
-		Planes:            map[string]gitops.Plane{},
-	}
+func (s *watches) argoCD(w *gitops.Workload, availability gitops.Availability) gitops.ArgoCD {
+	facts := gitops.ArgoCD{Availability: availability, Planes: map[string]gitops.Plane{}}
 	if facts.Presence != gitops.Readable {
 		return facts
 	}
-	listing := r.watches.indexed(applicationKind, workloadIndex, idKey(w.ID()))
-	for _, a := range factsOf[gitops.Application](append(listing, r.tracked(w)...)) {
+	listing := s.indexed(applicationKind, workloadIndex, idKey(w.ID()))
+	for _, a := range factsOf[gitops.Application](append(listing, s.tracked(w)...)) {
 		facts.Applications = append(facts.Applications, *a)
-		r.addPlane(facts.Planes, a)
+		s.addPlane(facts.Planes, a)
 	}
 	return facts
 }
 
 // tracked returns the Applications that the tracking annotation of a workload names.
-func (r *Reader) tracked(w *gitops.Workload) []*entry {
+func (s *watches) tracked(w *gitops.Workload) []*entry {
 	id, ok := gitops.ParseTrackingID(w.Annotations[gitops.TrackingAnnotation])
 	if !ok {
 		return nil
 	}
 	if id.AppNamespace != "" {
-		return r.watches.named(applicationKind, id.AppNamespace, id.App)
+		return s.named(applicationKind, id.AppNamespace, id.App)
 	}
-	return slices.DeleteFunc(r.watches.indexed(applicationKind, nameIndex, id.App), func(e *entry) bool {
+	return slices.DeleteFunc(s.indexed(applicationKind, nameIndex, id.App), func(e *entry) bool {
 		a, ok := e.facts.(*gitops.Application)
 		return !ok || a.Namespace != a.ControllerNamespace
 	})
 }
 
 // addPlane adds the control plane of an Application with the projects that count for it.
-func (r *Reader) addPlane(planes map[string]gitops.Plane, a *gitops.Application) {
+func (s *watches) addPlane(planes map[string]gitops.Plane, a *gitops.Application) {
 	namespace := a.ControllerNamespace
 	plane, known := planes[namespace]
 	if !known {
-		plane = r.settings(namespace)
+		plane = s.settings(namespace)
 		plane.Projects = map[string]gitops.Project{}
 	}
 	names := []string{a.ProjectName()}
@@ -234,7 +230,7 @@ func (r *Reader) addPlane(planes map[string]gitops.Plane, a *gitops.Application)
 		names = append(names, global.Project)
 	}
 	for _, name := range names {
-		for _, project := range factsOf[gitops.Project](r.watches.named(projectKind, namespace, name)) {
+		for _, project := range factsOf[gitops.Project](s.named(projectKind, namespace, name)) {
 			plane.Projects[name] = *project
 		}
 	}
@@ -242,9 +238,24 @@ func (r *Reader) addPlane(planes map[string]gitops.Plane, a *gitops.Application)
 }
 
 // settings returns the settings of a control plane, without its projects.
-func (r *Reader) settings(namespace string) gitops.Plane {
-	if found := factsOf[gitops.Plane](r.watches.named(settingsKind, namespace, settingsName)); len(found) > 0 {
+func (s *watches) settings(namespace string) gitops.Plane {
+	if found := factsOf[gitops.Plane](s.named(settingsKind, namespace, settingsName)); len(found) > 0 {
 		return *found[0]
 	}
 	return gitops.Plane{}
+}
+
+// usersOf returns the workloads of the Applications in a project. For a nil or global project, it covers the whole control plane.
+func (s *watches) usersOf(plane string, project *gitops.Project) []gitops.ID {
+	inherited := func(g gitops.GlobalProject) bool { return g.Project == project.Name }
+	if project != nil && slices.ContainsFunc(s.settings(plane).Globals, inherited) {
+		project = nil
+	}
+	var ids []gitops.ID
+	for _, e := range s.indexed(applicationKind, planeIndex, plane) {
+		if a, ok := e.facts.(*gitops.Application); ok && (project == nil || a.ProjectName() == project.Name) {
+			ids = append(ids, listedBy(e)...)
+		}
+	}
+	return ids
 }

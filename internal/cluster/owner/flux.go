@@ -135,17 +135,17 @@ func isNoLater(asked string, instant metav1.Time) bool {
 }
 
 // flux gathers what Flux says about a workload.
-func (r *Reader) flux(w *gitops.Workload) gitops.Flux {
-	facts := gitops.Flux{Availability: r.availability(v1alpha1.ProviderFlux)}
+func (s *watches) flux(w *gitops.Workload, availability gitops.Availability) gitops.Flux {
+	facts := gitops.Flux{Availability: availability}
 	if facts.Presence != gitops.Readable {
 		return facts
 	}
 	var found []*entry
 	for _, kind := range []string{gitops.Kustomization, gitops.HelmRelease} {
-		found = append(found, r.watches.indexed(kind, workloadIndex, idKey(w.ID()))...)
+		found = append(found, s.indexed(kind, workloadIndex, idKey(w.ID()))...)
 	}
 	for _, claim := range gitops.FluxClaims(*w) {
-		found = append(found, r.watches.named(claim.Kind, claim.Namespace, claim.Name)...)
+		found = append(found, s.named(claim.Kind, claim.Namespace, claim.Name)...)
 	}
 	for _, o := range factsOf[gitops.FluxObject](found) {
 		facts.Objects = append(facts.Objects, *o)

@@ -114,13 +114,13 @@ func workloadID(group, kind, namespace, name string) (gitops.ID, bool) {
 	return gitops.ID{Kind: v1alpha1.WorkloadKind(kind), Namespace: namespace, Name: name}, true
 }
 
-// parse reads an object into an entry.
-func (r *Reader) parse(k *kind, object *unstructured.Unstructured) *entry {
+// entry reads an object into an entry.
+func (k *kind) entry(options Options, object *unstructured.Unstructured) *entry {
 	return &entry{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: object.GetNamespace(), Name: object.GetName(), UID: object.GetUID(), ResourceVersion: object.GetResourceVersion(),
 		},
-		kind: k.name, facts: k.parse(r.options, object),
+		kind: k.name, facts: k.parse(options, object),
 	}
 }
 

@@ -80,8 +80,9 @@ func (r *Reader) Facts(ctx context.Context, w *workload.Workload, providers []v1
 	facts := gitops.Facts{Workload: gitops.Workload{
 		Kind: w.Key.Kind, Namespace: w.Key.Namespace, Name: w.Key.Name, Labels: w.Labels(), Annotations: w.Object().GetAnnotations(),
 	}}
-	facts.ArgoCD = r.argoCD(&facts.Workload)
-	facts.Flux = r.flux(&facts.Workload)
+	facts.ArgoCD = r.watches.argoCD(&facts.Workload, r.availability(v1alpha1.ProviderArgoCD))
+	facts.ArgoCD.LocalDestinations = r.options.LocalDestinations
+	facts.Flux = r.watches.flux(&facts.Workload, r.availability(v1alpha1.ProviderFlux))
 	return facts
 }
 
@@ -118,7 +119,7 @@ func (r *Reader) Live(ctx context.Context, facts gitops.Facts) (gitops.Facts, er
 		case err != nil:
 			return gitops.Facts{}, fmt.Errorf("read %s %s/%s: %w", shown.Kind, shown.Namespace, shown.Name, err)
 		default:
-			facts = with(without(facts, shown), r.parse(kind, live).facts)
+			facts = with(without(facts, shown), kind.parse(r.options, live))
 		}
 	}
 	return facts, nil

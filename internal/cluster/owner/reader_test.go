@@ -39,7 +39,8 @@ func TestKindsAreWatchedWhileTheyAreServed(t *testing.T) {
 	b.looks()
 	b.settles(v1alpha1.ProviderArgoCD, gitops.Absent)
 	b.eventually("its watch ends", gone.informers[0].IsStopped)
-	if facts := b.argoCD(&gitops.Workload{Kind: v1alpha1.Deployment, Namespace: "shop", Name: "web"}); len(facts.Applications) > 0 {
+	web := &gitops.Workload{Kind: v1alpha1.Deployment, Namespace: "shop", Name: "web"}
+	if facts := b.watches.argoCD(web, b.availability(v1alpha1.ProviderArgoCD)); len(facts.Applications) > 0 {
 		t.Errorf("objects of a kind that is gone: %+v", facts.Applications)
 	}
 }

@@ -2,7 +2,6 @@ package owner
 
 import (
 	"context"
-	"slices"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gitops"
@@ -18,9 +17,9 @@ func (r *Reader) changed(ctx context.Context, old, next *entry) {
 		}
 		switch o := e.facts.(type) {
 		case *gitops.Project:
-			ids = append(ids, r.usersOf(e.Namespace, o)...)
+			ids = append(ids, r.watches.usersOf(e.Namespace, o)...)
 		case *gitops.Plane:
-			ids = append(ids, r.usersOf(e.Namespace, nil)...)
+			ids = append(ids, r.watches.usersOf(e.Namespace, nil)...)
 		case *gitops.FluxObject:
 			if !o.HasInventory && o.Kind == gitops.HelmRelease {
 				r.ChangedUnlisted(ctx)
@@ -41,23 +40,4 @@ func (r *Reader) changed(ctx context.Context, old, next *entry) {
 	if len(keys) > 0 {
 		r.Changed(ctx, keys)
 	}
-}
-
-// usersOf returns the workloads of the Applications in a project. For a nil or global project, it covers the whole control plane.
-func (r *Reader) usersOf(plane string, project *gitops.Project) []gitops.ID {
-	if project != nil && r.global(plane, project.Name) {
-		project = nil
-	}
-	var ids []gitops.ID
-	for _, e := range r.watches.indexed(applicationKind, planeIndex, plane) {
-		if a, ok := e.facts.(*gitops.Application); ok && (project == nil || a.ProjectName() == project.Name) {
-			ids = append(ids, listedBy(e)...)
-		}
-	}
-	return ids
-}
-
-// global reports whether projects inherit from a project.
-func (r *Reader) global(plane, project string) bool {
-	return slices.ContainsFunc(r.settings(plane).Globals, func(g gitops.GlobalProject) bool { return g.Project == project })
 }

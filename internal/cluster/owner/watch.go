@@ -124,7 +124,7 @@ func (r *Reader) newWatch(ctx context.Context, k *kind) (*watch, error) {
 func (r *Reader) prepare(ctx context.Context, w *watch, informer cache.SharedIndexInformer) error {
 	err := informer.SetTransform(func(object any) (any, error) {
 		if read, ok := object.(*unstructured.Unstructured); ok {
-			return r.parse(w.kind, read), nil
+			return w.kind.entry(r.options, read), nil
 		}
 		return object, nil
 	})

@@ -119,9 +119,3 @@ func (s Schedule) Denied() Schedule {
 
 // Windows of the schedule that parsed.
 func (s Schedule) Windows() []Window { return s.windows }
-
-// Kind says whether the window permits or forbids restarts.
-func (w Window) Kind() v1alpha1.WindowKind { return w.kind }
-
-// Zone is the time zone of the window.
-func (w Window) Zone() *time.Location { return w.zone }

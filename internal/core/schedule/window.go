@@ -29,6 +29,12 @@ type Window struct {
 	once *dates
 }
 
+// Kind says whether the window permits or forbids restarts.
+func (w Window) Kind() v1alpha1.WindowKind { return w.kind }
+
+// Zone is the time zone of the window.
+func (w Window) Zone() *time.Location { return w.zone }
+
 // parseWindow checks a window and parses it. Every fault names its field and says what to do.
 func parseWindow(window v1alpha1.Window, path *field.Path) (Window, field.ErrorList) {
 	var faults field.ErrorList

@@ -1,6 +1,8 @@
 package policies
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -8,18 +10,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/schedule"
 	"github.com/kick-dev/kick/internal/core/selection"
 )
 
-func (r *Controller) setMatch(status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, found selection.Finding) {
+func selectorsMatch(found selection.Finding) metav1.Condition {
 	condition := metav1.Condition{
 		Type: v1alpha1.ConditionSelectorsMatch, Status: metav1.ConditionFalse, Reason: found.Reason, Message: found.Message,
 	}
 	if found.Matches() {
 		condition.Status = metav1.ConditionTrue
 	}
-	r.set(status, present, condition)
+	return condition
 }
 
 // matchReason is the reason of the condition SelectorsMatch, empty if there is none yet.
@@ -40,18 +41,39 @@ func showMiss(status *v1alpha1.KickPolicyStatus) {
 	}
 }
 
-// setCurrent points out the windows with dates that are over.
-func (r *Controller) setCurrent(status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, s schedule.Schedule) {
-	if !slices.ContainsFunc(s.Windows(), func(w schedule.Window) bool { return w.Dates() != "" }) {
-		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionScheduleCurrent)
-		return
+// maxShared is how many other policies a message names.
+const maxShared = 8
+
+// scopeExclusive names the other policies that share workloads with this policy. An overlap is not a fault.
+func scopeExclusive(shared map[string]int) metav1.Condition {
+	condition := metav1.Condition{
+		Type: v1alpha1.ConditionScopeExclusive, Status: metav1.ConditionTrue,
+		Reason: v1alpha1.ReasonNoOverlap, Message: "no other policy selects a workload of this one",
 	}
+	if len(shared) > 0 {
+		condition.Status, condition.Reason = metav1.ConditionFalse, v1alpha1.ReasonSharedWorkloads
+		var others []string
+		for _, name := range slices.Sorted(maps.Keys(shared)) {
+			if len(others) == maxShared {
+				others = append(others, fmt.Sprintf("%d more policies", len(shared)-maxShared))
+				break
+			}
+			others = append(others, fmt.Sprintf("%s (%d)", name, shared[name]))
+		}
+		condition.Message = "other policies, all of which have to permit a restart, select workloads of this one too: " +
+			strings.Join(others, ", ")
+	}
+	return condition
+}
+
+// scheduleCurrent points out the windows with dates that are over.
+func scheduleCurrent(over []string) metav1.Condition {
 	condition := metav1.Condition{
 		Type: v1alpha1.ConditionScheduleCurrent, Status: metav1.ConditionTrue,
 		Reason: v1alpha1.ReasonNoWindowOver, Message: "every window with dates is active or still to come",
 	}
-	if over := s.Over(r.Now()); len(over) > 0 {
+	if len(over) > 0 {
 		condition.Status, condition.Reason, condition.Message = metav1.ConditionFalse, v1alpha1.ReasonWindowOver, strings.Join(over, ". ")
 	}
-	r.set(status, present, condition)
+	return condition
 }
