@@ -43,17 +43,17 @@ const (
 
 // admission sends the guard restarts by hand during a fan-out, as the API server would. The guard has to deny each of them. A bare
 // webhook is measured at the same time, because on a busy machine both mostly wait for a core.
-func (b *bench) admission(ctx context.Context) error {
-	kick, err := b.process()
+func admission(ctx context.Context, b *bench) error {
+	kick, err := b.kick.process()
 	if err != nil {
 		return err
 	}
-	path, err := b.pathOfTheGuard(ctx)
+	path, err := pathOfTheGuard(ctx, b)
 	if err != nil {
 		return err
 	}
 	workload := &appsv1.Deployment{}
-	if err := b.k8s.Get(ctx, b.apps(0, 1)[0], workload); err != nil {
+	if err := b.k8s.Get(ctx, b.shape.apps(0, 1)[0], workload); err != nil {
 		return fmt.Errorf("read a workload: %w", err)
 	}
 	bare, end, err := startBareWebhook(ctx)
@@ -202,7 +202,7 @@ func (a *asker) ask(ctx context.Context) error {
 }
 
 // pathOfTheGuard returns the URL path of the guard's registration.
-func (b *bench) pathOfTheGuard(ctx context.Context) (string, error) {
+func pathOfTheGuard(ctx context.Context, b *bench) (string, error) {
 	var installed admissionregistrationv1.ValidatingWebhookConfigurationList
 	if err := b.k8s.List(ctx, &installed); err != nil {
 		return "", fmt.Errorf("find the guard: %w", err)

@@ -5,18 +5,14 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
-	"sync/atomic"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
@@ -51,17 +47,16 @@ type bench struct {
 
 	bed    *testbed.Testbed
 	config *rest.Config
-	k8s    client.Client
+	k8s    *cluster
+	kick   *manager
 	sight  *sight
-	// revision numbers the values that sources are changed to.
-	revision atomic.Int64
 	// replaced is set once KICK has stopped for good and another tool restarts the workloads.
 	replaced bool
 }
 
 // start boots a control plane, installs KICK and loads the shape. It leaves KICK stopped, so the first phase shows an adoption.
 func (b *bench) start(ctx context.Context) error {
-	manager, err := filepath.Abs(b.options.manager)
+	program, err := filepath.Abs(b.options.manager)
 	if err != nil {
 		return fmt.Errorf("find the manager: %w", err)
 	}
@@ -74,7 +69,7 @@ func (b *bench) start(ctx context.Context) error {
 		return fmt.Errorf("make a folder: %w", err)
 	}
 	b.bed, err = testbed.Start(ctx, testbed.Options{
-		Dir: dir, Binaries: binaries, CertManager: true, Images: map[string]string{image: manager}, Out: b.out,
+		Dir: dir, Binaries: binaries, CertManager: true, Images: map[string]string{image: program}, Out: b.out,
 		PodHook: func(_ *corev1.Pod, _ string, launch *testbed.PodLaunch) { maps.Copy(launch.Env, b.options.environment) },
 	})
 	if err != nil {
@@ -82,7 +77,9 @@ func (b *bench) start(ctx context.Context) error {
 	}
 	b.config = b.bed.RESTConfig()
 	b.config.QPS = -1
-	if b.k8s, err = client.New(b.config, client.Options{Scheme: scheme}); err != nil {
+	b.k8s = &cluster{}
+	b.kick = &manager{bed: b.bed, k8s: b.k8s}
+	if b.k8s.Client, err = client.New(b.config, client.Options{Scheme: scheme}); err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
 	if err := b.install(ctx, "--set=maxConcurrentRestarts=0"); err != nil {
@@ -129,14 +126,14 @@ func (b *bench) load(ctx context.Context) error {
 		namespaces = append(namespaces, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
 		policies = append(policies, policy(name))
 	}
-	if err := b.create(ctx, namespaces, policies); err != nil {
+	if err := b.k8s.create(ctx, namespaces, policies); err != nil {
 		return err
 	}
-	if err := b.stopKick(ctx); err != nil {
+	if err := b.kick.stop(ctx); err != nil {
 		return err
 	}
 	workloads := b.shape.workloads()
-	if err := b.create(ctx, b.shape.stock(), workloads); err != nil {
+	if err := b.k8s.create(ctx, b.shape.stock(), workloads); err != nil {
 		return err
 	}
 	err := poll(ctx, time.Second, "the workloads to be rolled out", func() (bool, error) {
@@ -146,155 +143,13 @@ func (b *bench) load(ctx context.Context) error {
 	return err
 }
 
-// create makes objects, batch by batch.
-func (b *bench) create(ctx context.Context, batches ...[]client.Object) error {
-	for _, batch := range batches {
-		err := parallel(ctx, len(batch), func(i int) error { return b.k8s.Create(ctx, batch[i]) })
-		if err != nil {
-			return fmt.Errorf("load the shape: %w", err)
-		}
-	}
-	return nil
-}
-
-func keysOf(objects []client.Object) []client.ObjectKey {
-	keys := make([]client.ObjectKey, len(objects))
-	for i, object := range objects {
-		keys[i] = client.ObjectKeyFromObject(object)
-	}
-	return keys
-}
-
-// apps returns n workloads that have sources of their own, starting at an index.
-func (b *bench) apps(from, n int) []client.ObjectKey {
-	keys := make([]client.ObjectKey, n)
-	for i := range keys {
-		keys[i] = b.shape.app((from + i) % (b.shape.Namespaces * workloadsPerNamespace))
-	}
-	return keys
-}
-
-// sharers are the workloads that consume the shared ConfigMap.
-func (b *bench) sharers() []client.ObjectKey {
-	keys := make([]client.ObjectKey, b.shape.Sharers)
-	for i := range keys {
-		keys[i] = sharer(i)
-	}
-	return keys
-}
-
-// everyWorkload returns all workloads of the shape.
-func (b *bench) everyWorkload() []client.ObjectKey { return keysOf(b.shape.workloads()) }
-
-// stopKick ends the manager and waits until its process is gone.
-func (b *bench) stopKick(ctx context.Context) error { return b.scaleKick(ctx, 0) }
-
-// startKick starts the manager and returns when its process runs.
-func (b *bench) startKick(ctx context.Context) error { return b.scaleKick(ctx, 1) }
-
-func (b *bench) scaleKick(ctx context.Context, replicas int) error {
-	kick := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: kickNamespace, Name: "kick"}}
-	if err := b.patch(ctx, kick, `{"spec":{"replicas":%d}}`, replicas); err != nil {
-		return err
-	}
-	return poll(ctx, 20*time.Millisecond, fmt.Sprintf("KICK to have %d processes", replicas), func() (bool, error) {
-		running, err := b.bed.Pods(kickNamespace, kickSelector)
-		return len(running) == replicas, err
-	})
-}
-
-// ready waits until the manager is ready.
-func (b *bench) ready(ctx context.Context) error { return b.replicasReady(ctx, 1) }
-
-func (b *bench) replicasReady(ctx context.Context, replicas int32) error {
-	kick := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: kickNamespace, Name: "kick"}}
-	return poll(ctx, 50*time.Millisecond, "KICK to be ready", func() (bool, error) {
-		err := b.k8s.Get(ctx, client.ObjectKeyFromObject(kick), kick)
-		return kick.Status.ReadyReplicas == replicas, err
-	})
-}
-
-// usage returns the usage of KICK's only process.
-func (b *bench) usage() (Usage, error) {
-	process, err := b.process()
-	if err != nil {
-		return Usage{}, err
-	}
-	return usageOf(process.PID)
-}
-
-// usages returns the usage of each of KICK's processes, by process ID.
-func (b *bench) usages() (map[int]Usage, error) {
-	running, err := b.bed.Pods(kickNamespace, kickSelector)
-	if err != nil {
-		return nil, fmt.Errorf("find the processes of KICK: %w", err)
-	}
-	usages := map[int]Usage{}
-	for _, process := range running {
-		if usages[process.PID], err = usageOf(process.PID); err != nil {
-			return nil, err
-		}
-	}
-	return usages, nil
-}
-
 // reportUsage adds the peak memory and the CPU time of KICK's process to the report.
 func (b *bench) reportUsage(phase string) error {
-	usage, err := b.usage()
+	usage, err := b.kick.usage()
 	if err != nil {
 		return err
 	}
 	b.report.add(phase, "peak RSS since the last start", mebibytes(usage.PeakRSS), "MiB").atMost(peakMebibytes)
 	b.report.add(phase, "CPU since the last start", usage.CPU.Seconds(), "s")
 	return nil
-}
-
-// process returns KICK's only process.
-func (b *bench) process() (testbed.PodProcess, error) {
-	running, err := b.bed.Pods(kickNamespace, kickSelector)
-	if err != nil {
-		return testbed.PodProcess{}, fmt.Errorf("find the process of KICK: %w", err)
-	}
-	if len(running) != 1 {
-		return testbed.PodProcess{}, fmt.Errorf("KICK has %d processes, want 1", len(running))
-	}
-	return running[0], nil
-}
-
-// patch formats a merge patch and applies it to the object.
-func (b *bench) patch(ctx context.Context, object client.Object, format string, values ...any) error {
-	if err := b.k8s.Patch(ctx, object, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, format, values...))); err != nil {
-		return fmt.Errorf("patch %T %s: %w", object, client.ObjectKeyFromObject(object), err)
-	}
-	return nil
-}
-
-// changeShared gives the shared ConfigMap a new value and returns the time of the API server's answer.
-func (b *bench) changeShared(ctx context.Context) (time.Time, error) {
-	err := b.patch(ctx, configMap(sharedNamespace, sharedName, 0), `{"data":{"value":"%d"}}`, b.revision.Add(1))
-	return time.Now(), err
-}
-
-// change gives the Secrets a new value and returns the time of the API server's first answer.
-func (b *bench) change(ctx context.Context, keys ...client.ObjectKey) (time.Time, error) {
-	answered := make([]time.Time, len(keys))
-	err := parallel(ctx, len(keys), func(i int) error {
-		err := b.patch(ctx, secret(keys[i].Namespace, keys[i].Name, 0), `{"stringData":{"value":"%d"}}`, b.revision.Add(1))
-		answered[i] = time.Now()
-		return err
-	})
-	if err != nil {
-		return time.Time{}, fmt.Errorf("change Secrets: %w", err)
-	}
-	return slices.MinFunc(answered, time.Time.Compare), nil
-}
-
-// percentile is the nearest-rank percentile of durations.
-func percentile(values []time.Duration, percent float64) time.Duration {
-	sorted := slices.Sorted(slices.Values(values))
-	if len(sorted) == 0 {
-		return 0
-	}
-	rank := int(math.Ceil(percent / 100 * float64(len(sorted))))
-	return sorted[min(max(rank, 1), len(sorted))-1]
 }

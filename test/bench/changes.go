@@ -28,18 +28,18 @@ func (b *bench) restarts(ctx context.Context, keys []client.ObjectKey, trigger f
 	if err != nil || b.replaced {
 		return latencies, err
 	}
-	return latencies, b.settled(ctx, keys, v1alpha1.PhaseSucceeded)
+	return latencies, b.sight.settled(ctx, keys, v1alpha1.PhaseSucceeded)
 }
 
 // restartApps changes the workloads' own Secrets at once.
 func (b *bench) restartApps(ctx context.Context, keys ...client.ObjectKey) ([]time.Duration, error) {
-	return b.restarts(ctx, keys, func() (time.Time, error) { return b.change(ctx, keys...) })
+	return b.restarts(ctx, keys, func() (time.Time, error) { return b.k8s.change(ctx, keys...) })
 }
 
 // restartSingly changes one Secret after the other, and waits for each rollout.
 func (b *bench) restartSingly(ctx context.Context) ([]time.Duration, error) {
 	var latencies []time.Duration
-	for _, key := range b.apps(0, b.options.repeat) {
+	for _, key := range b.shape.apps(0, b.options.repeat) {
 		single, err := b.restartApps(ctx, key)
 		if err != nil {
 			return nil, err
@@ -51,12 +51,12 @@ func (b *bench) restartSingly(ctx context.Context) ([]time.Duration, error) {
 
 // restartSharers changes the ConfigMap that many workloads share.
 func (b *bench) restartSharers(ctx context.Context) ([]time.Duration, error) {
-	return b.restarts(ctx, b.sharers(), func() (time.Time, error) { return b.changeShared(ctx) })
+	return b.restarts(ctx, b.shape.sharers(), func() (time.Time, error) { return b.k8s.changeShared(ctx) })
 }
 
 // restartBurst changes many Secrets at once.
 func (b *bench) restartBurst(ctx context.Context) ([]time.Duration, error) {
-	return b.restartApps(ctx, b.apps(0, b.shape.Burst)...)
+	return b.restartApps(ctx, b.shape.apps(0, b.shape.Burst)...)
 }
 
 // outcome is the result of an experiment with KICK.
@@ -72,7 +72,7 @@ func (b *bench) record(ctx context.Context, name string, run experiment) (outcom
 	if err != nil {
 		return outcome{}, err
 	}
-	traffic, err := b.calm(ctx, mark)
+	traffic, err := b.kick.calm(ctx, mark)
 	if err != nil {
 		return outcome{}, err
 	}
@@ -81,7 +81,7 @@ func (b *bench) record(ctx context.Context, name string, run experiment) (outcom
 }
 
 // oneChange measures changes of Secrets with one consumer each.
-func (b *bench) oneChange(ctx context.Context) error {
+func oneChange(ctx context.Context, b *bench) error {
 	got, err := b.record(ctx, "change", b.restartSingly)
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (b *bench) oneChange(ctx context.Context) error {
 }
 
 // fanOut measures one change with many consumers.
-func (b *bench) fanOut(ctx context.Context) error {
+func fanOut(ctx context.Context, b *bench) error {
 	got, err := b.record(ctx, "fan-out", b.restartSharers)
 	if err != nil {
 		return err
@@ -106,7 +106,7 @@ func (b *bench) fanOut(ctx context.Context) error {
 }
 
 // burst measures many changes at once.
-func (b *bench) burst(ctx context.Context) error {
+func burst(ctx context.Context, b *bench) error {
 	got, err := b.record(ctx, "burst", b.restartBurst)
 	if err != nil {
 		return err
@@ -119,16 +119,16 @@ func (b *bench) burst(ctx context.Context) error {
 }
 
 // outage changes Secrets while KICK is down.
-func (b *bench) outage(ctx context.Context) error {
-	if err := b.stopKick(ctx); err != nil {
+func outage(ctx context.Context, b *bench) error {
+	if err := b.kick.stop(ctx); err != nil {
 		return err
 	}
-	keys := b.apps(0, b.shape.Missed)
-	if _, err := b.change(ctx, keys...); err != nil {
+	keys := b.shape.apps(0, b.shape.Missed)
+	if _, err := b.k8s.change(ctx, keys...); err != nil {
 		return err
 	}
 	start := func() (time.Time, error) {
-		err := b.startKick(ctx)
+		err := b.kick.start(ctx)
 		return time.Now(), err
 	}
 	got, err := b.record(ctx, "outage", func(ctx context.Context) ([]time.Duration, error) { return b.restarts(ctx, keys, start) })
@@ -148,18 +148,18 @@ func (b *bench) outage(ctx context.Context) error {
 const mostAtATime = "most rollouts at the same time"
 
 // capped repeats the fan-out under a policy's limit on concurrent restarts. It checks the limit at each update of a workload.
-func (b *bench) capped(ctx context.Context) error {
+func capped(ctx context.Context, b *bench) error {
 	const setLimit = `{"spec":{"restart":{"maxConcurrent":%v}}}`
 	limit := max(1, b.shape.Sharers/15)
-	if err := b.patch(ctx, policy(sharedNamespace), setLimit, limit); err != nil {
+	if err := b.k8s.patch(ctx, policy(sharedNamespace), setLimit, limit); err != nil {
 		return err
 	}
-	most, began := b.sight.watchIncomplete(b.sharers()), time.Now()
+	most, began := b.sight.watchIncomplete(b.shape.sharers()), time.Now()
 	if _, err := b.restartSharers(ctx); err != nil {
 		return err
 	}
 	name := fmt.Sprintf("1 change, %d consumers, %d at a time", b.shape.Sharers, limit)
 	b.report.add(name, mostAtATime, float64(most()), "").atMost(float64(limit))
 	b.report.add(name, "until the last rollout", time.Since(began).Seconds(), "s")
-	return b.patch(ctx, policy(sharedNamespace), setLimit, "null")
+	return b.k8s.patch(ctx, policy(sharedNamespace), setLimit, "null")
 }

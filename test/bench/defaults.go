@@ -15,24 +15,24 @@ const stagger = 270 * time.Millisecond
 
 // defaults repeats the three experiments with the default quiet period, minimum interval and limit on restarts. These settings
 // delay restarts on purpose, so the times have no targets.
-func (b *bench) defaults(ctx context.Context) error {
-	if err := b.useDefaults(ctx); err != nil {
+func defaults(ctx context.Context, b *bench) error {
+	if err := useDefaults(ctx, b); err != nil {
 		return err
 	}
 	// Earlier phases change the first workloads in quick succession, which can double their minimum interval.
-	burst := b.apps(b.shape.Burst, b.shape.Burst)
+	burst := b.shape.apps(b.shape.Burst, b.shape.Burst)
 	for _, e := range []struct {
 		name, title string
 		keys        []client.ObjectKey
 		run         experiment
 	}{
 		{"change", "1 change, 1 consumer (%d times)", b.staggered(), b.restartStaggered},
-		{"fan-out", "1 change, %d consumers", b.sharers(), b.restartSharers},
+		{"fan-out", "1 change, %d consumers", b.shape.sharers(), b.restartSharers},
 		{"burst", "%d sources changed at once", burst, func(ctx context.Context) ([]time.Duration, error) {
 			return b.restartApps(ctx, burst...)
 		}},
 	} {
-		if err := b.awaitInterval(ctx, e.keys); err != nil {
+		if err := awaitInterval(ctx, b, e.keys); err != nil {
 			return err
 		}
 		got, err := b.record(ctx, "defaults/"+e.name, e.run)
@@ -47,10 +47,10 @@ func (b *bench) defaults(ctx context.Context) error {
 }
 
 // useDefaults removes the benchmark's settings from the policies and the release, and starts a new process.
-func (b *bench) useDefaults(ctx context.Context) error {
+func useDefaults(ctx context.Context, b *bench) error {
 	namespaces := b.shape.namespaces()
 	err := parallel(ctx, len(namespaces), func(i int) error {
-		return b.patch(ctx, policy(namespaces[i]), `{"spec":{"restart":null}}`)
+		return b.k8s.patch(ctx, policy(namespaces[i]), `{"spec":{"restart":null}}`)
 	})
 	if err != nil {
 		return err
@@ -58,12 +58,12 @@ func (b *bench) useDefaults(ctx context.Context) error {
 	if err := b.install(ctx); err != nil {
 		return err
 	}
-	_, err = b.afresh(ctx)
+	_, err = b.kick.restart(ctx)
 	return err
 }
 
 // awaitInterval waits until the minimum interval has passed for all the workloads, so that earlier phases do not delay them.
-func (b *bench) awaitInterval(ctx context.Context, keys []client.ObjectKey) error {
+func awaitInterval(ctx context.Context, b *bench, keys []client.ObjectKey) error {
 	stored := policy(sharedNamespace)
 	if err := b.k8s.Get(ctx, client.ObjectKeyFromObject(stored), stored); err != nil {
 		return fmt.Errorf("read the default interval: %w", err)
@@ -80,7 +80,7 @@ func (b *bench) awaitInterval(ctx context.Context, keys []client.ObjectKey) erro
 // staggered returns the workloads for single changes. Each restarts once, and none belongs to a burst.
 func (b *bench) staggered() []client.ObjectKey {
 	from := 2 * b.shape.Burst
-	return b.apps(from, min(b.options.repeat, b.shape.Namespaces*workloadsPerNamespace-from))
+	return b.shape.apps(from, min(b.options.repeat, b.shape.Namespaces*workloadsPerNamespace-from))
 }
 
 // restartStaggered changes one Secret after the other without waiting for the rollouts in between.

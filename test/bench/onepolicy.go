@@ -15,7 +15,7 @@ import (
 
 // onePolicy compares the policies of all namespaces with one ClusterKickPolicy in their place, and then restores them. It measures
 // the live heap, because resident memory varies between starts by more than all policies take.
-func (b *bench) onePolicy(ctx context.Context) error {
+func onePolicy(ctx context.Context, b *bench) error {
 	var ports loopback.Ports
 	port, err := ports.Free()
 	if err != nil {
@@ -23,12 +23,12 @@ func (b *bench) onePolicy(ctx context.Context) error {
 	}
 	defer ports.Release(port)
 	profiler := loopback.Address(port)
-	err = errors.Join(b.stopKick(ctx),
+	err = errors.Join(b.kick.stop(ctx),
 		b.install(ctx, "--force-conflicts", "--set=maxConcurrentRestarts=0", "--set=extraArgs={--pprof-bind-address="+profiler+"}"))
 	if err != nil {
 		return err
 	}
-	if err := b.costUnder(ctx, "a KickPolicy in each namespace", profiler); err != nil {
+	if err := costUnder(ctx, b, "a KickPolicy in each namespace", profiler); err != nil {
 		return err
 	}
 	one := &v1alpha1.ClusterKickPolicy{
@@ -43,23 +43,23 @@ func (b *bench) onePolicy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := b.costUnder(ctx, "one ClusterKickPolicy", profiler); err != nil {
+	if err := costUnder(ctx, b, "one ClusterKickPolicy", profiler); err != nil {
 		return err
 	}
-	return errors.Join(b.create(ctx, many), b.k8s.Delete(ctx, one))
+	return errors.Join(b.k8s.create(ctx, many), b.k8s.Delete(ctx, one))
 }
 
 // costUnder reports the memory of a KICK that has just started, and the requests of its start and of a few changes.
-func (b *bench) costUnder(ctx context.Context, name, profiler string) error {
+func costUnder(ctx context.Context, b *bench, name, profiler string) error {
 	// A start also refreshes the sampled status of policies that have just changed. Only the second start is measured.
-	if _, err := b.afresh(ctx); err != nil {
+	if _, err := b.kick.restart(ctx); err != nil {
 		return err
 	}
 	mark := b.bed.Audit().Mark()
-	if _, err := b.afresh(ctx); err != nil {
+	if _, err := b.kick.restart(ctx); err != nil {
 		return err
 	}
-	start, err := b.trafficSince(mark)
+	start, err := b.kick.trafficSince(mark)
 	if err != nil {
 		return err
 	}

@@ -20,11 +20,11 @@ func (o options) peerName() string {
 
 // peers measures another tool in place of KICK, on the same machine and cluster. The tool gets a kubeconfig and has to change the Pod
 // templates of a changed source's consumers.
-func (b *bench) peers(ctx context.Context) (err error) {
+func peers(ctx context.Context, b *bench) (err error) {
 	if b.options.peer == "" {
 		return errors.New("-peer is not set: it names the program to compare KICK with, and its arguments")
 	}
-	if err := b.stopKick(ctx); err != nil {
+	if err := b.kick.stop(ctx); err != nil {
 		return err
 	}
 	log, err := os.Create(filepath.Join(b.bed.Dir(), "peer.log"))
@@ -46,12 +46,12 @@ func (b *bench) peers(ctx context.Context) (err error) {
 		err = errors.Join(err, process.Process.Kill())
 		_ = process.Wait()
 	}()
-	if err := b.awake(ctx); err != nil {
+	if err := awaitPeer(ctx, b); err != nil {
 		return err
 	}
 	name := b.options.peerName()
 	b.report.add(name, "start → first restart", time.Since(began).Seconds(), "s")
-	if err := b.measureOther(ctx, name); err != nil {
+	if err := measureOther(ctx, b, name); err != nil {
 		return err
 	}
 	usage, err := usageOf(process.Process.Pid)
@@ -62,15 +62,15 @@ func (b *bench) peers(ctx context.Context) (err error) {
 	return nil
 }
 
-// awake changes a Secret until the peer restarts its consumer. A stateless tool misses changes made before its watches start.
-func (b *bench) awake(ctx context.Context) error {
-	first := b.apps(b.options.repeat, 1)
+// awaitPeer changes a Secret until the peer restarts its consumer. A stateless tool misses changes made before its watches start.
+func awaitPeer(ctx context.Context, b *bench) error {
+	first := b.shape.apps(b.options.repeat, 1)
 	before := b.sight.stampsOf(first)
 	return poll(ctx, time.Second, "the peer to act", func() (bool, error) {
 		if len(b.sight.latencies(before, time.Now())) > 0 {
 			return b.sight.rolledOut(first) == 1, nil
 		}
-		_, err := b.change(ctx, first...)
+		_, err := b.k8s.change(ctx, first...)
 		return false, err
 	})
 }

@@ -35,14 +35,14 @@ type job struct {
 }
 
 // comparison measures the reference in place of KICK, which it stops.
-func (b *bench) comparison(ctx context.Context) error {
-	if err := b.stopKick(ctx); err != nil {
+func comparison(ctx context.Context, b *bench) error {
+	if err := b.kick.stop(ctx); err != nil {
 		return err
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	var workers sync.WaitGroup
 	r := &reference{bench: b, ctx: ctx, jobs: make(chan job, b.shape.Workloads()), failed: stop, namesakes: map[client.ObjectKey]bool{}}
-	for _, key := range b.everyWorkload() {
+	for _, key := range b.shape.everyWorkload() {
 		r.namesakes[key] = true
 	}
 	for range loaders {
@@ -53,7 +53,7 @@ func (b *bench) comparison(ctx context.Context) error {
 	if err := r.watch(); err != nil {
 		return err
 	}
-	if err := b.measureOther(ctx, "reference"); err != nil {
+	if err := measureOther(ctx, b, "reference"); err != nil {
 		return err
 	}
 	if changes, measured := b.report.Others["reference"]["change"]; measured {
@@ -63,7 +63,7 @@ func (b *bench) comparison(ctx context.Context) error {
 }
 
 // measureOther repeats KICK's experiments with another tool in its place, and compares the two.
-func (b *bench) measureOther(ctx context.Context, tool string) error {
+func measureOther(ctx context.Context, b *bench, tool string) error {
 	b.replaced = true
 	b.report.Others[tool] = map[string]Latencies{}
 	for _, e := range []struct {
@@ -121,7 +121,7 @@ func (r *reference) changed(shown *metav1.PartialObjectMetadata, kind client.Obj
 	var consumers []client.ObjectKey
 	switch key := client.ObjectKeyFromObject(shown); {
 	case shown.Namespace == sharedNamespace && shown.Name == sharedName:
-		consumers = r.bench.sharers()
+		consumers = r.bench.shape.sharers()
 	case r.namesakes[key]:
 		consumers = []client.ObjectKey{key}
 	}
@@ -152,6 +152,6 @@ func (r *reference) restart(next job) error {
 		return fmt.Errorf("read the source: %w", err)
 	}
 	consumer := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: next.consumer.Namespace, Name: next.consumer.Name}}
-	return r.bench.patch(r.ctx, consumer, `{"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`,
+	return r.bench.k8s.patch(r.ctx, consumer, `{"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`,
 		referenceAnnotation, source.GetResourceVersion())
 }

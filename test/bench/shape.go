@@ -176,3 +176,32 @@ func policy(namespace string) *v1alpha1.KickPolicy {
 		},
 	}
 }
+
+// apps returns n workloads that have sources of their own, starting at an index.
+func (s Shape) apps(from, n int) []client.ObjectKey {
+	keys := make([]client.ObjectKey, n)
+	for i := range keys {
+		keys[i] = s.app((from + i) % (s.Namespaces * workloadsPerNamespace))
+	}
+	return keys
+}
+
+// sharers are the workloads that consume the shared ConfigMap.
+func (s Shape) sharers() []client.ObjectKey {
+	keys := make([]client.ObjectKey, s.Sharers)
+	for i := range keys {
+		keys[i] = sharer(i)
+	}
+	return keys
+}
+
+// everyWorkload returns all workloads of the shape.
+func (s Shape) everyWorkload() []client.ObjectKey { return keysOf(s.workloads()) }
+
+func keysOf(objects []client.Object) []client.ObjectKey {
+	keys := make([]client.ObjectKey, len(objects))
+	for i, object := range objects {
+		keys[i] = client.ObjectKeyFromObject(object)
+	}
+	return keys
+}

@@ -163,3 +163,10 @@ func (s *sight) latencies(before map[client.ObjectKey]stamp, began time.Time) []
 	}
 	return latencies
 }
+
+// settled waits until each workload's request has reached the phase.
+func (s *sight) settled(ctx context.Context, keys []client.ObjectKey, phase v1alpha1.Phase) error {
+	return poll(ctx, 20*time.Millisecond, fmt.Sprintf("%d requests to be settled", len(keys)), func() (bool, error) {
+		return s.in(keys, phase) == len(keys), nil
+	})
+}

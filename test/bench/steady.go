@@ -14,16 +14,16 @@ import (
 const constantReads = 40
 
 // adoption starts KICK on a cluster it has never seen and in which nothing is stale.
-func (b *bench) adoption(ctx context.Context) error {
+func adoption(ctx context.Context, b *bench) error {
 	mark, began := b.bed.Audit().Mark(), time.Now()
-	if err := b.startKick(ctx); err != nil {
+	if err := b.kick.start(ctx); err != nil {
 		return err
 	}
-	if err := b.settled(ctx, b.everyWorkload(), v1alpha1.PhaseNoLongerRequired); err != nil {
+	if err := b.sight.settled(ctx, b.shape.everyWorkload(), v1alpha1.PhaseNoLongerRequired); err != nil {
 		return err
 	}
 	took := time.Since(began)
-	traffic, err := b.calm(ctx, mark)
+	traffic, err := b.kick.calm(ctx, mark)
 	if err != nil {
 		return err
 	}
@@ -34,20 +34,20 @@ func (b *bench) adoption(ctx context.Context) error {
 	return b.reportUsage("adoption")
 }
 
-// restart stops KICK and starts it again, with nothing changed.
-func (b *bench) restart(ctx context.Context) error {
-	if err := b.stopKick(ctx); err != nil {
+// plainRestart stops KICK and starts it again, with nothing changed.
+func plainRestart(ctx context.Context, b *bench) error {
+	if err := b.kick.stop(ctx); err != nil {
 		return err
 	}
 	mark, began := b.bed.Audit().Mark(), time.Now()
-	if err := b.startKick(ctx); err != nil {
+	if err := b.kick.start(ctx); err != nil {
 		return err
 	}
-	if err := b.ready(ctx); err != nil {
+	if err := b.kick.ready(ctx); err != nil {
 		return err
 	}
 	ready := time.Since(began)
-	traffic, err := b.calm(ctx, mark)
+	traffic, err := b.kick.calm(ctx, mark)
 	if err != nil {
 		return err
 	}
@@ -62,23 +62,23 @@ func (b *bench) restart(ctx context.Context) error {
 const keyReads = 1
 
 // standby starts a second replica beside the leader, and stops it again.
-func (b *bench) standby(ctx context.Context) error {
-	leader, err := b.process()
+func standby(ctx context.Context, b *bench) error {
+	leader, err := b.kick.process()
 	if err != nil {
 		return err
 	}
 	mark := b.bed.Audit().Mark()
-	if err := b.scaleKick(ctx, 2); err != nil {
+	if err := b.kick.scale(ctx, 2); err != nil {
 		return err
 	}
-	if err := b.replicasReady(ctx, 2); err != nil {
+	if err := b.kick.replicasReady(ctx, 2); err != nil {
 		return err
 	}
-	traffic, err := b.calm(ctx, mark)
+	traffic, err := b.kick.calm(ctx, mark)
 	if err != nil {
 		return err
 	}
-	usages, err := b.usages()
+	usages, err := b.kick.usages()
 	if err != nil {
 		return err
 	}
@@ -94,23 +94,23 @@ func (b *bench) standby(ctx context.Context) error {
 		b.report.add("standby replica", "RSS of the standby", float64(standing.RSS)/float64(leading.RSS), "times the leader's").atMost(1)
 	}
 	b.report.add("standby replica", "writes", float64(traffic.Writes()), "").atMost(0)
-	if err := b.startKick(ctx); err != nil {
+	if err := b.kick.start(ctx); err != nil {
 		return err
 	}
-	return b.ready(ctx)
+	return b.kick.ready(ctx)
 }
 
 // touches changes only the metadata of sources, which must cause no write.
-func (b *bench) touches(ctx context.Context) error {
+func touches(ctx context.Context, b *bench) error {
 	mark := b.bed.Audit().Mark()
-	keys := b.apps(0, b.shape.Touches)
+	keys := b.shape.apps(0, b.shape.Touches)
 	err := parallel(ctx, len(keys), func(i int) error {
-		return b.patch(ctx, secret(keys[i].Namespace, keys[i].Name, 0), `{"metadata":{"annotations":{"touched":"yes"}}}`)
+		return b.k8s.patch(ctx, secret(keys[i].Namespace, keys[i].Name, 0), `{"metadata":{"annotations":{"touched":"yes"}}}`)
 	})
 	if err != nil {
 		return fmt.Errorf("touch Secrets: %w", err)
 	}
-	traffic, err := b.calm(ctx, mark)
+	traffic, err := b.kick.calm(ctx, mark)
 	if err != nil {
 		return err
 	}
@@ -122,21 +122,21 @@ func (b *bench) touches(ctx context.Context) error {
 }
 
 // idle makes some requests wait for a closed schedule, and then measures KICK while nothing happens.
-func (b *bench) idle(ctx context.Context) error {
-	keys := b.apps(0, b.shape.Waiting)
-	if err := b.closeSchedules(ctx, keys); err != nil {
+func idle(ctx context.Context, b *bench) error {
+	keys := b.shape.apps(0, b.shape.Waiting)
+	if err := closeSchedules(ctx, b, keys); err != nil {
 		return err
 	}
-	if _, err := b.change(ctx, keys...); err != nil {
+	if _, err := b.k8s.change(ctx, keys...); err != nil {
 		return err
 	}
-	if err := b.settled(ctx, keys, v1alpha1.PhaseWaitingForGate); err != nil {
+	if err := b.sight.settled(ctx, keys, v1alpha1.PhaseWaitingForGate); err != nil {
 		return err
 	}
-	if _, err := b.calm(ctx, b.bed.Audit().Mark()); err != nil {
+	if _, err := b.kick.calm(ctx, b.bed.Audit().Mark()); err != nil {
 		return err
 	}
-	before, err := b.usage()
+	before, err := b.kick.usage()
 	if err != nil {
 		return err
 	}
@@ -144,11 +144,11 @@ func (b *bench) idle(ctx context.Context) error {
 	if err := sleep(ctx, b.options.idle); err != nil {
 		return err
 	}
-	traffic, err := b.trafficSince(mark)
+	traffic, err := b.kick.trafficSince(mark)
 	if err != nil {
 		return err
 	}
-	after, err := b.usage()
+	after, err := b.kick.usage()
 	if err != nil {
 		return err
 	}
@@ -160,21 +160,21 @@ func (b *bench) idle(ctx context.Context) error {
 	if err := b.reportUsage(name); err != nil {
 		return err
 	}
-	return b.openSchedules(ctx, keys)
+	return openSchedules(ctx, b, keys)
 }
 
 // closeSchedules makes the workloads' policies forbid restarts for months.
-func (b *bench) closeSchedules(ctx context.Context, keys []client.ObjectKey) error {
+func closeSchedules(ctx context.Context, b *bench, keys []client.ObjectKey) error {
 	const window = `{"spec":{"schedule":{"windows":[{"kind":"Allow","cron":"0 0 1 %d *","duration":"1h"}]}}}`
 	month := time.Now().AddDate(0, 6, 0).Month()
-	return parallel(ctx, len(keys), func(i int) error { return b.patch(ctx, policy(keys[i].Namespace), window, month) })
+	return parallel(ctx, len(keys), func(i int) error { return b.k8s.patch(ctx, policy(keys[i].Namespace), window, month) })
 }
 
 // openSchedules lets the waiting workloads restart. Later phases change the same workloads, and would wait for months.
-func (b *bench) openSchedules(ctx context.Context, keys []client.ObjectKey) error {
-	err := parallel(ctx, len(keys), func(i int) error { return b.patch(ctx, policy(keys[i].Namespace), `{"spec":{"schedule":null}}`) })
+func openSchedules(ctx context.Context, b *bench, keys []client.ObjectKey) error {
+	err := parallel(ctx, len(keys), func(i int) error { return b.k8s.patch(ctx, policy(keys[i].Namespace), `{"spec":{"schedule":null}}`) })
 	if err != nil {
 		return err
 	}
-	return b.settled(ctx, keys, v1alpha1.PhaseSucceeded)
+	return b.sight.settled(ctx, keys, v1alpha1.PhaseSucceeded)
 }

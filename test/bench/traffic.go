@@ -24,8 +24,8 @@ const stillness = 3 * time.Second
 type Traffic map[string]int
 
 // trafficSince counts since a mark.
-func (b *bench) trafficSince(mark testbed.AuditMark) (Traffic, error) {
-	events, err := b.bed.Audit().Events(testbed.AuditFilter{User: kickUser, From: mark, Match: counts})
+func (m *manager) trafficSince(mark testbed.AuditMark) (Traffic, error) {
+	events, err := m.bed.Audit().Events(testbed.AuditFilter{User: kickUser, From: mark, Match: counts})
 	if err != nil {
 		return nil, err
 	}
@@ -109,12 +109,12 @@ func (t Traffic) String() string {
 func reads(verb string) bool { return verb == "get" || verb == "list" }
 
 // calm waits until KICK has stopped sending requests, and returns the traffic since the mark.
-func (b *bench) calm(ctx context.Context, mark testbed.AuditMark) (Traffic, error) {
+func (m *manager) calm(ctx context.Context, mark testbed.AuditMark) (Traffic, error) {
 	var traffic Traffic
 	last, since := -1, time.Now()
 	err := poll(ctx, stillness/10, "KICK to have nothing to do", func() (bool, error) {
 		var err error
-		if traffic, err = b.trafficSince(mark); err != nil {
+		if traffic, err = m.trafficSince(mark); err != nil {
 			return false, err
 		}
 		if total := traffic.sum(func(_, _ string) bool { return true }); total != last {

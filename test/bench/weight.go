@@ -11,9 +11,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// bytes doubles the size of unconsumed Secrets and compares KICK's memory after a start.
-func (b *bench) bytes(ctx context.Context) error {
-	before, err := b.afresh(ctx)
+// doubledBytes doubles the size of unconsumed Secrets and compares KICK's memory after a start.
+func doubledBytes(ctx context.Context, b *bench) error {
+	before, err := b.kick.restart(ctx)
 	if err != nil {
 		return err
 	}
@@ -25,15 +25,15 @@ func (b *bench) bytes(ctx context.Context) error {
 	}
 	more := base64.StdEncoding.EncodeToString(make([]byte, b.shape.ReleaseBytes))
 	mark := b.bed.Audit().Mark()
-	err = parallel(ctx, len(releases), func(i int) error { return b.patch(ctx, releases[i], `{"data":{"more":%q}}`, more) })
+	err = parallel(ctx, len(releases), func(i int) error { return b.k8s.patch(ctx, releases[i], `{"data":{"more":%q}}`, more) })
 	if err != nil {
 		return fmt.Errorf("double the release records: %w", err)
 	}
-	traffic, err := b.calm(ctx, mark)
+	traffic, err := b.kick.calm(ctx, mark)
 	if err != nil {
 		return err
 	}
-	after, err := b.afresh(ctx)
+	after, err := b.kick.restart(ctx)
 	if err != nil {
 		return err
 	}
@@ -48,54 +48,36 @@ func (b *bench) bytes(ctx context.Context) error {
 // growthAfterStart names the row that shows whether memory depends on the size of unconsumed sources.
 const growthAfterStart = "growth of RSS after a start"
 
-// afresh restarts KICK and returns its usage once it is idle.
-func (b *bench) afresh(ctx context.Context) (Usage, error) {
-	if err := b.stopKick(ctx); err != nil {
-		return Usage{}, err
-	}
-	mark := b.bed.Audit().Mark()
-	if err := b.startKick(ctx); err != nil {
-		return Usage{}, err
-	}
-	if err := b.ready(ctx); err != nil {
-		return Usage{}, err
-	}
-	if _, err := b.calm(ctx, mark); err != nil {
-		return Usage{}, err
-	}
-	return b.usage()
-}
-
 // growth returns the increase in percent.
 func growth(from, to int64) float64 { return 100 * float64(to-from) / float64(from) }
 
 // bigSecret changes a consumed Secret of 1 MiB every second.
-func (b *bench) bigSecret(ctx context.Context) error {
+func bigSecret(ctx context.Context, b *bench) error {
 	const size = 1000 << 10 // Just under the size limit of a Secret.
-	key := b.apps(0, 1)[0]
+	key := b.shape.apps(0, 1)[0]
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	var warm Usage
 	rounds := max(int(b.options.idle/time.Second), 2)
 	for round := range rounds {
 		content := base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{byte(round)}, size))
-		if err := b.patch(ctx, secret(key.Namespace, key.Name, 0), `{"data":{"value":%q}}`, content); err != nil {
+		if err := b.k8s.patch(ctx, secret(key.Namespace, key.Name, 0), `{"data":{"value":%q}}`, content); err != nil {
 			return fmt.Errorf("change the big Secret: %w", err)
 		}
 		if round == rounds/2 {
 			var err error
-			if warm, err = b.usage(); err != nil {
+			if warm, err = b.kick.usage(); err != nil {
 				return err
 			}
 		}
 		<-ticker.C
 	}
-	after, err := b.usage()
+	after, err := b.kick.usage()
 	if err != nil {
 		return err
 	}
 	name := fmt.Sprintf("a Secret of 1 MiB changed %d times", rounds)
 	b.report.add(name, "growth of RSS in the second half", growth(warm.RSS, after.RSS), "%").atMost(5)
-	_, err = b.calm(ctx, b.bed.Audit().Mark())
+	_, err = b.kick.calm(ctx, b.bed.Audit().Mark())
 	return err
 }
