@@ -106,15 +106,3 @@ func unpackFile(path string) (map[string]entry, error) {
 	}
 	return unpack(archive)
 }
-
-// checkPacked requires an entry to be a binary of the release, ready to run.
-func (r *release) checkPacked(packed entry, b binary) error {
-	want, err := os.ReadFile(r.path(b.file()))
-	if err != nil {
-		return err
-	}
-	if packed.mode != executable || !bytes.Equal(packed.content, want) {
-		return fmt.Errorf("the program to start is no executable copy of %s", b.file())
-	}
-	return nil
-}

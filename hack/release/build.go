@@ -1,10 +1,12 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -27,6 +29,29 @@ func (r *release) buildBinaries(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// packagesPerLine gives a line about every half minute on a small machine.
+const packagesPerLine = 50
+
+// compile runs `go build -v` and counts the packages that it names. It passes all other lines on.
+func (r *release) compile(build *exec.Cmd) error {
+	output, err := build.StderrPipe()
+	if err != nil {
+		return err
+	}
+	if err := build.Start(); err != nil {
+		return err
+	}
+	lines := bufio.NewScanner(output)
+	for packages := 0; lines.Scan(); {
+		if strings.ContainsAny(lines.Text(), " \t") {
+			r.progress("  %s", lines.Text())
+		} else if packages++; packages%packagesPerLine == 0 {
+			r.progress("  %d packages compiled", packages)
+		}
+	}
+	return errors.Join(lines.Err(), build.Wait())
 }
 
 // describeBinaries writes the bills of materials from the build information in each binary.
@@ -68,7 +93,7 @@ func (r *release) renderManifest(ctx context.Context) error {
 		return err
 	}
 	text := fmt.Sprintf(manifestHead, r.version, releaseNamespace) + rendered
-	return os.WriteFile(r.path(r.manifest), []byte(text), 0o644) //nolint:gosec // to be published
+	return os.WriteFile(r.path(r.manifest), []byte(text), readable)
 }
 
 // helmCommand runs Helm without the user's settings.
@@ -80,6 +105,11 @@ func (r *release) helmCommand(ctx context.Context, arguments ...string) (string,
 	defer func() { _ = os.RemoveAll(home) }()
 	environment := []string{"HELM_CONFIG_HOME=" + home, "HELM_CACHE_HOME=" + home, "HELM_DATA_HOME=" + home, "KUBECONFIG=" + os.DevNull}
 	return command(ctx, environment, r.helm, arguments...)
+}
+
+// built lists the release's binaries of one command.
+func (r *release) built(command string) []binary {
+	return slices.DeleteFunc(slices.Clone(r.binaries), func(b binary) bool { return b.command != command })
 }
 
 // published are the files that have a checksum.
@@ -108,7 +138,7 @@ func (r *release) writeChecksums(context.Context) error {
 		}
 		fmt.Fprintf(&list, "%s  %s\n", sum, file)
 	}
-	return os.WriteFile(r.path(r.checksum), []byte(list.String()), 0o644) //nolint:gosec // to be published
+	return os.WriteFile(r.path(r.checksum), []byte(list.String()), readable)
 }
 
 func sumOf(path string) (string, error) {
@@ -123,7 +153,7 @@ func sumOf(path string) (string, error) {
 // command runs a program and returns its standard output.
 func command(ctx context.Context, environment []string, name string, arguments ...string) (string, error) {
 	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, name, arguments...) //nolint:gosec // what is run is given by whoever makes the release
+	cmd := exec.CommandContext(ctx, name, arguments...)
 	cmd.Env = append(os.Environ(), environment...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil {

@@ -17,21 +17,6 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// check reads the release back and reports all faults at once.
-func (r *release) check(ctx context.Context) error {
-	faults := []error{r.checkFiles(), r.checkSums(), r.checkChart(), r.checkManifest()}
-	for _, b := range r.binaries {
-		faults = append(faults, r.checkBinary(ctx, b), r.checkSBOM(b))
-	}
-	for _, b := range r.built(managerCommand) {
-		faults = append(faults, about(r.imageArchive(b), r.checkImage(ctx, b)))
-	}
-	for _, b := range r.built(pluginCommand) {
-		faults = append(faults, about(krewManifest, r.checkKrew(b)))
-	}
-	return errors.Join(faults...)
-}
-
 // about puts a subject before an error, if there is one.
 func about(subject string, err error) error {
 	if err == nil {
@@ -41,7 +26,7 @@ func about(subject string, err error) error {
 }
 
 // checkFiles finds missing and surplus files.
-func (r *release) checkFiles() error {
+func checkFiles(r *release) error {
 	entries, err := os.ReadDir(r.out)
 	if err != nil {
 		return err
@@ -59,7 +44,7 @@ func (r *release) checkFiles() error {
 }
 
 // checkSums verifies the checksums, and requires one for every file.
-func (r *release) checkSums() error {
+func checkSums(r *release) error {
 	list, err := os.ReadFile(r.path(r.checksum))
 	if err != nil {
 		return err
@@ -84,7 +69,7 @@ func (r *release) checkSums() error {
 }
 
 // checkBinary demands a static binary for its platform, of the right version.
-func (r *release) checkBinary(ctx context.Context, b binary) error {
+func checkBinary(ctx context.Context, r *release, b binary) error {
 	path := r.path(b.file())
 	info, err := buildinfo.ReadFile(path)
 	if err != nil {
@@ -105,11 +90,11 @@ func (r *release) checkBinary(ctx context.Context, b binary) error {
 	if err := checkStatic(b, path); err != nil {
 		return err
 	}
-	return r.checkVersion(ctx, b, path)
+	return checkVersion(ctx, r, b, path)
 }
 
 // checkVersion requires the version string in a binary; only the linker can have put it there.
-func (r *release) checkVersion(ctx context.Context, b binary, path string) error {
+func checkVersion(ctx context.Context, r *release, b binary, path string) error {
 	content, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -117,11 +102,11 @@ func (r *release) checkVersion(ctx context.Context, b binary, path string) error
 	if !bytes.Contains(content, []byte(r.version)) {
 		return fmt.Errorf("%s does not hold the version %s", b.file(), r.version)
 	}
-	return r.checkStart(ctx, b, content)
+	return checkStart(ctx, r, b, content)
 }
 
 // checkStart starts a program, if it is for this machine, and requires it to print the version.
-func (r *release) checkStart(ctx context.Context, b binary, program []byte) error {
+func checkStart(ctx context.Context, r *release, b binary, program []byte) error {
 	if b.os != runtime.GOOS || b.arch != runtime.GOARCH {
 		return nil
 	}
@@ -164,7 +149,7 @@ func checkStatic(b binary, path string) error {
 }
 
 // checkSBOM compares a bill of materials with the modules that the binary was linked from.
-func (r *release) checkSBOM(b binary) error {
+func checkSBOM(r *release, b binary) error {
 	var bill struct {
 		BOMFormat, SpecVersion string
 		Metadata               struct {
@@ -206,7 +191,7 @@ func (r *release) checkSBOM(b binary) error {
 }
 
 // checkChart reads the version that the packaged chart gives itself and its image.
-func (r *release) checkChart() error {
+func checkChart(r *release) error {
 	files, err := unpackFile(r.path(r.chartArchive))
 	if err != nil {
 		return err
@@ -223,7 +208,7 @@ func (r *release) checkChart() error {
 }
 
 // checkManifest requires the namespace first, the chart's CRDs, and a Deployment of this version.
-func (r *release) checkManifest() error {
+func checkManifest(r *release) error {
 	text, err := os.ReadFile(r.path(r.manifest))
 	if err != nil {
 		return err
@@ -258,6 +243,18 @@ func (r *release) checkManifest() error {
 	}
 	if image != r.image.String() {
 		return fmt.Errorf("%s runs image %q, want %s", r.manifest, image, r.image)
+	}
+	return nil
+}
+
+// checkPacked requires an entry to be a binary of the release, ready to run.
+func checkPacked(r *release, packed entry, b binary) error {
+	want, err := os.ReadFile(r.path(b.file()))
+	if err != nil {
+		return err
+	}
+	if packed.mode != executable || !bytes.Equal(packed.content, want) {
+		return fmt.Errorf("the program to start is no executable copy of %s", b.file())
 	}
 	return nil
 }

@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
+	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/layout"
@@ -29,6 +31,18 @@ func (r *release) imageArchive(b binary) string {
 
 // indexArchive is for registries. It holds all architectures under one tag, as an OCI image layout.
 func (r *release) indexArchive() string { return fmt.Sprintf("kick-image_%s.oci.tar", r.version) }
+
+// nameImage takes the repository from the chart, so that the chart asks for the image that the release holds.
+func (r *release) nameImage() (err error) {
+	var values struct{ Image struct{ Repository string } }
+	if err := readYAML(filepath.Join(r.chart, "values.yaml"), &values); err != nil {
+		return err
+	}
+	if r.image, err = name.NewTag(values.Image.Repository + ":" + r.version); err != nil {
+		return fmt.Errorf("image.repository of the chart: %w", err)
+	}
+	return nil
+}
 
 // imageConfig says the same as the Dockerfile.
 func imageConfig(version string) v1.Config {
@@ -120,7 +134,7 @@ func (r *release) writeIndex(index v1.ImageIndex) error {
 }
 
 // checkImage finds the image by the name that the chart asks for, unpacks it, and starts it if this machine can.
-func (r *release) checkImage(ctx context.Context, b binary) error {
+func checkImage(ctx context.Context, r *release, b binary) error {
 	image, err := tarball.ImageFromPath(r.path(r.imageArchive(b)), &r.image)
 	if err != nil {
 		return err
@@ -138,8 +152,8 @@ func (r *release) checkImage(ctx context.Context, b binary) error {
 		return err
 	}
 	program := files[strings.TrimPrefix(strings.Join(config.Config.Entrypoint, " "), "/")]
-	if err := r.checkPacked(program, b); err != nil {
+	if err := checkPacked(r, program, b); err != nil {
 		return err
 	}
-	return r.checkStart(ctx, b, program.content)
+	return checkStart(ctx, r, b, program.content)
 }

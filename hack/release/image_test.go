@@ -49,10 +49,10 @@ func TestOneTagHoldsAnImageThatStartsForEachArchitecture(t *testing.T) {
 		image := must(index.Image(listed.Digest))
 		files := must(unpack(mutate.Extract(image)))
 		program := files[must(image.ConfigFile()).Config.Entrypoint[0][1:]]
-		if err := r.checkPacked(program, b); err != nil {
+		if err := checkPacked(r, program, b); err != nil {
 			t.Error(err)
 		}
-		if err := r.checkStart(t.Context(), b, program.content); err != nil {
+		if err := checkStart(t.Context(), r, b, program.content); err != nil {
 			t.Error(err)
 		}
 		if !x509.NewCertPool().AppendCertsFromPEM(files["etc/ssl/certs/ca-certificates.crt"].content) {

@@ -75,7 +75,7 @@ func (r *release) writeKrewManifest(context.Context) error {
 }
 
 // checkKrew follows the manifest as krew would on the platform of a binary.
-func (r *release) checkKrew(b binary) error {
+func checkKrew(r *release, b binary) error {
 	var manifest struct {
 		Spec struct {
 			Version   string
@@ -107,5 +107,5 @@ func (r *release) checkKrew(b binary) error {
 	if err != nil {
 		return err
 	}
-	return r.checkPacked(entries[listed.Bin], b)
+	return checkPacked(r, entries[listed.Bin], b)
 }

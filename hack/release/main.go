@@ -14,9 +14,11 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/go-containerregistry/pkg/name"
+	"sigs.k8s.io/yaml"
 )
 
 func main() {
@@ -131,4 +133,52 @@ func (r *release) clear() error {
 		}
 	}
 	return os.RemoveAll(r.out)
+}
+
+// checkTag refuses a git tag whose chart asks for another image, because people also install the chart from a clone. Any other
+// version is a snapshot, and only its packaged chart fits it.
+func (r *release) checkTag(ctx context.Context) error {
+	var chart struct{ Version, AppVersion string }
+	path := filepath.Join(r.chart, "Chart.yaml")
+	if err := readYAML(path, &chart); err != nil {
+		return err
+	}
+	if chart.AppVersion == r.version && chart.Version == chartVersion(r.version) {
+		return nil
+	}
+	tag, _ := command(ctx, nil, "git", "tag", "--list", r.version) // Sources outside git have no tags.
+	if strings.TrimSpace(tag) != "" {
+		return fmt.Errorf("%s does not fit the git tag: write version: %s and appVersion: %s there, and tag that commit",
+			path, chartVersion(r.version), r.version)
+	}
+	r.progress("%s is a snapshot: install it from %s, since %s is at %s", r.version, r.path(r.chartArchive), r.chart, chart.AppVersion)
+	return nil
+}
+
+// check reads the release back and reports all faults at once.
+func (r *release) check(ctx context.Context) error {
+	faults := []error{checkFiles(r), checkSums(r), checkChart(r), checkManifest(r)}
+	for _, b := range r.binaries {
+		faults = append(faults, checkBinary(ctx, r, b), checkSBOM(r, b))
+	}
+	for _, b := range r.built(managerCommand) {
+		faults = append(faults, about(r.imageArchive(b), checkImage(ctx, r, b)))
+	}
+	for _, b := range r.built(pluginCommand) {
+		faults = append(faults, about(krewManifest, checkKrew(r, b)))
+	}
+	return errors.Join(faults...)
+}
+
+// progress prints a line with the time since the release began.
+func (r *release) progress(format string, arguments ...any) {
+	fmt.Printf("%4ds %s\n", int(time.Since(r.began).Seconds()), fmt.Sprintf(format, arguments...))
+}
+
+func readYAML(path string, into any) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return about(path, yaml.Unmarshal(text, into))
 }

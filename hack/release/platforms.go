@@ -81,11 +81,6 @@ func binariesOf(command string) []binary {
 	return all
 }
 
-// built lists the release's binaries of one command.
-func (r *release) built(command string) []binary {
-	return slices.DeleteFunc(slices.Clone(r.binaries), func(b binary) bool { return b.command != command })
-}
-
 // commandsIn are the folders with a main package.
 func commandsIn(folder string) ([]string, error) {
 	mains, err := filepath.Glob(filepath.Join(folder, "*", "main.go"))

@@ -230,7 +230,7 @@ func TestTheCheckFindsADamagedRelease(t *testing.T) {
 	t.Run("a binary of another version", func(t *testing.T) {
 		other := *r
 		other.version = "v9.9.9"
-		if err := other.checkBinary(t.Context(), here); err == nil || !strings.Contains(err.Error(), "does not hold the version v9.9.9") {
+		if err := checkBinary(t.Context(), &other, here); err == nil || !strings.Contains(err.Error(), "does not hold the version v9.9.9") {
 			t.Error(err)
 		}
 	})
@@ -239,7 +239,7 @@ func TestTheCheckFindsADamagedRelease(t *testing.T) {
 			"./cmd/manager"); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.checkBinary(t.Context(), here); err == nil || !strings.Contains(err.Error(), "not static") {
+		if err := checkBinary(t.Context(), r, here); err == nil || !strings.Contains(err.Error(), "not static") {
 			t.Error(err)
 		}
 	})
