@@ -52,7 +52,7 @@ func newActors(t *testing.T, seed uint64) []*actor {
 	var actors []*actor
 	for i := range soakNamespaces {
 		a := &actor{
-			namespace: newNamespace(t), random: rand.New(rand.NewPCG(seed, uint64(i)+1)), //nolint:gosec // a test
+			namespace: newNamespace(t), random: rand.New(rand.NewPCG(seed, uint64(i)+1)),
 			last: map[string]edit{}, permitted: map[string]int{},
 		}
 		must(t, create(t.Context(), configMap(a.namespace, sharedSource, "before")))

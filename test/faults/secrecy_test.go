@@ -3,8 +3,8 @@
 package faults
 
 import (
-	"crypto/md5"  //nolint:gosec // What is looked for is a leak of it.
-	"crypto/sha1" //nolint:gosec // What is looked for is a leak of it.
+	"crypto/md5"
+	"crypto/sha1"
 	"crypto/sha256"
 	"crypto/sha512"
 	"encoding/base64"
@@ -33,7 +33,7 @@ const (
 func newHashes(values []string) hashes {
 	known := hashes{}
 	for _, value := range values {
-		md5Sum, sha1Sum := md5.Sum([]byte(value)), sha1.Sum([]byte(value)) //nolint:gosec // as above
+		md5Sum, sha1Sum := md5.Sum([]byte(value)), sha1.Sum([]byte(value))
 		sha256Sum, sha512Sum := sha256.Sum256([]byte(value)), sha512.Sum512([]byte(value))
 		for _, sum := range [][]byte{md5Sum[:], sha1Sum[:], sha256Sum[:], sha512Sum[:]} {
 			known[hex.EncodeToString(sum)[:hexLength]] = value

@@ -61,7 +61,7 @@ func TestSoak(t *testing.T) {
 	for _, a := range actors {
 		acting.Go(func() { a.act(ctx) })
 	}
-	kills := killNowAndThen(ctx, t, m, rand.New(rand.NewPCG(seed, 0)), time.Duration(killsUntil*float64(length))) //nolint:gosec // a test
+	kills := killNowAndThen(ctx, t, m, rand.New(rand.NewPCG(seed, 0)), time.Duration(killsUntil*float64(length)))
 	samples := sample(ctx, t, m)
 	acting.Wait()
 	var sum tally

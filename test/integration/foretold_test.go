@@ -53,7 +53,7 @@ type foretelling struct {
 func newForetelling(ctx context.Context, count int, seed int64) *foretelling {
 	GinkgoHelper()
 	f := &foretelling{}
-	numbers := rand.New(rand.NewPCG(uint64(seed), 0)) //nolint:gosec // repeatable on purpose
+	numbers := rand.New(rand.NewPCG(uint64(seed), 0))
 	for i := range count {
 		if i%neighbours == 0 {
 			f.namespaces = append(f.namespaces, newNamespace(ctx))

@@ -200,7 +200,7 @@ var _ = Describe("The manager", func() {
 		rolledOut(ctx, workloads...)
 		create(ctx, everything(namespace))
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, workloads...)
-		settled(ctx, everything(namespace), int32(len(workloads)), int32(len(workloads))) //nolint:gosec // small numbers
+		settled(ctx, everything(namespace), int32(len(workloads)), int32(len(workloads)))
 
 		mark, other := bed.Audit().Mark(), newNamespace(ctx)
 		create(ctx, everything(other))

@@ -126,7 +126,7 @@ func (d draw) drawWorkload() {
 		uses = append(uses, unready)
 		d.tell("whose new Pods are not ready")
 	}
-	switch count := int32(1 + d.IntN(2)); d.IntN(4) { //nolint:gosec // one or two
+	switch count := int32(1 + d.IntN(2)); d.IntN(4) {
 	case 0:
 		w := statefulSet(d.namespace, d.name, uses...)
 		w.Spec.Replicas = new(count)

@@ -159,7 +159,7 @@ func waitingRequests(ctx SpecContext, namespace string, count int) (waiting, man
 	reached(ctx, v1alpha1.PhaseWaitingForGate, waiting...)
 	reached(ctx, v1alpha1.PhaseWaitingForRollout, paused)
 	reasonOf(ctx, v1alpha1.ReasonAwaitingManualReplacement, manual...)
-	settled(ctx, closed, int32(count), 1) //nolint:gosec // a small number
+	settled(ctx, closed, int32(count), 1)
 	settled(ctx, open, 3, 1)
 	return waiting, manual, paused
 }

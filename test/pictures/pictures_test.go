@@ -24,7 +24,7 @@ func TestEveryPictureCanBeRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx := startBrowser(t)
-	if err := os.MkdirAll(artefacts, 0o755); err != nil { //nolint:gosec // for everybody to see
+	if err := os.MkdirAll(artefacts, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	looked := 0
@@ -42,7 +42,7 @@ func TestEveryPictureCanBeRead(t *testing.T) {
 			shown := fmt.Sprintf("%s-%s-%s-%d", filepath.Base(filepath.Dir(filepath.Dir(path))), name, as.scheme, as.width)
 			t.Run(shown, func(t *testing.T) {
 				seen := look(ctx, t, url, as)
-				if err := os.WriteFile(filepath.Join(artefacts, shown+".png"), seen.screenshot, 0o644); err != nil { //nolint:gosec // as above
+				if err := os.WriteFile(filepath.Join(artefacts, shown+".png"), seen.screenshot, 0o644); err != nil {
 					t.Error(err)
 				}
 				for _, fault := range seen.faults(as) {

@@ -176,5 +176,5 @@ func (c *Cache) find(kind v1alpha1.SourceKind, key string) (*entry, error) {
 			return found, nil
 		}
 	}
-	return nil, nil //nolint:nilnil // documented: nothing cached, no error
+	return nil, nil
 }

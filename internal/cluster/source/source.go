@@ -107,7 +107,7 @@ func (r *Reader) Metadata(ctx context.Context, key Key) (*metav1.PartialObjectMe
 	object := Metadata(key.Kind)
 	if err := r.Cache.Get(ctx, key.objectKey(), object); err != nil {
 		if apierrors.IsNotFound(err) {
-			return nil, nil //nolint:nilnil // documented: no source, no error
+			return nil, nil
 		}
 		return nil, fmt.Errorf("get the metadata of %s: %w", key, err)
 	}

@@ -63,7 +63,7 @@ func get(ctx context.Context, reader client.Reader, key Key) (*Workload, error) 
 	object := kind.object()
 	if err := reader.Get(ctx, key.objectKey(), object); err != nil {
 		if apierrors.IsNotFound(err) {
-			return nil, nil //nolint:nilnil // documented: no workload, no error
+			return nil, nil
 		}
 		return nil, fmt.Errorf("get workload %s: %w", key, err)
 	}

@@ -65,7 +65,7 @@ func (i *Inspection) unchanged(ctx context.Context) (bool, error) {
 
 func found(revision rollout.Revision, ok bool) (*rollout.Revision, error) {
 	if !ok {
-		return nil, nil //nolint:nilnil // documented: no revision, no error
+		return nil, nil
 	}
 	return &revision, nil
 }

@@ -109,7 +109,7 @@ func (s Span) Start() time.Time { return At(s.StartTimeUnixNano) }
 func (s Span) End() time.Time { return At(s.EndTimeUnixNano) }
 
 // At reads a time of OTLP.
-func At(unixNano uint64) time.Time { return time.Unix(0, int64(unixNano)) } //nolint:gosec // of this age
+func At(unixNano uint64) time.Time { return time.Unix(0, int64(unixNano)) }
 
 // Attributes reads the texts among attributes.
 func Attributes(attributes []*commonpb.KeyValue) map[string]string {
