@@ -84,10 +84,10 @@ func TestMain(m *testing.M) {
 	switch os.Getenv(role) {
 	case "former leader":
 		_ = os.Setenv(role, "successor")
-		fmt.Println(os.Getpid(), os.Args[1:])
-		fmt.Println(Reexec())
+		_, _ = fmt.Fprintln(os.Stdout, os.Getpid(), os.Args[1:])
+		_, _ = fmt.Fprintln(os.Stdout, Reexec())
 	case "successor":
-		fmt.Println(os.Getpid(), os.Args[1:])
+		_, _ = fmt.Fprintln(os.Stdout, os.Getpid(), os.Args[1:])
 	default:
 		os.Exit(m.Run())
 	}
