@@ -14,10 +14,6 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-func (r *Reloader) restartsEverything() bool {
-	return r.AutoReloadAll && r.Only == nil && r.WebhookURL == "" && len(r.IgnoredSources) == 0
-}
-
 // foldIntoOne replaces the policies of all ordinary namespaces by one cluster policy, which also covers future namespaces.
 // A namespace with exceptions keeps its own policies.
 func (m *Migration) foldIntoOne(c Cluster, workloads map[string][]Workload) {

@@ -72,3 +72,21 @@ func (r *Reloader) notes() []string {
 	}
 	return notes
 }
+
+// skips reports whether Reloader ignores a source. After the migration KICK ignores it too.
+func (r *Reloader) skips(kind v1alpha1.SourceKind, seen Source, known bool) bool {
+	selected := r.sources == nil || r.sources.Matches(labels.Set(seen.Labels))
+	return !r.watches(kind) || known && (seen.Annotations[r.Ignore] == "true" || !selected)
+}
+
+// sourceSelector is the selector of the sources that Reloader watches, empty for all.
+func (r *Reloader) sourceSelector() string {
+	if written, _ := labelSelector(r.sources); written == nil {
+		return ""
+	}
+	return r.sources.String()
+}
+
+func (r *Reloader) restartsEverything() bool {
+	return r.AutoReloadAll && r.Only == nil && r.WebhookURL == "" && len(r.IgnoredSources) == 0
+}

@@ -31,12 +31,6 @@ func Consumed(spec *corev1.PodSpec) []deps.Source {
 	return consumed
 }
 
-// skips reports whether Reloader ignores a source. After the migration KICK ignores it too.
-func (r *Reloader) skips(kind v1alpha1.SourceKind, seen Source, known bool) bool {
-	selected := r.sources == nil || r.sources.Matches(labels.Set(seen.Labels))
-	return !r.watches(kind) || known && (seen.Annotations[r.Ignore] == "true" || !selected)
-}
-
 // unconsumed lists the sources that an annotation names but the Pod template does not consume. If no visible source matches, it
 // returns the pattern itself.
 func (p place) unconsumed(w Workload, r *Reloader, kind v1alpha1.SourceKind, name pattern) []string {
@@ -82,14 +76,6 @@ func labelSelector(selector labels.Selector) (*metav1.LabelSelector, bool) {
 		})
 	}
 	return written, true
-}
-
-// sourceSelector is the selector of the sources that Reloader watches, empty for all.
-func (r *Reloader) sourceSelector() string {
-	if written, _ := labelSelector(r.sources); written == nil {
-		return ""
-	}
-	return r.sources.String()
 }
 
 // leaveOut returns the commands that make KICK ignore the sources that Reloader ignores. It skips a source for which another
