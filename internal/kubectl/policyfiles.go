@@ -98,7 +98,7 @@ func (f *policyFiles) list() ([]string, error) {
 // readObjects reads the objects of a file, also those in a list as kubectl get writes it. Like kubectl, it reads UTF-16 too.
 func readObjects(in io.Reader, file string) ([]*unstructured.Unstructured, error) {
 	if file != "-" {
-		opened, err := os.Open(file) //nolint:gosec // the user names it
+		opened, err := os.Open(file)
 		if err != nil {
 			return nil, errors.Unwrap(err) // The caller names the file.
 		}
@@ -142,7 +142,7 @@ func parsePolicy(ctx context.Context, object *unstructured.Unstructured) (v1alph
 	checker, err := shape.Of(kind)
 	switch group, _, _ := strings.Cut(version, "/"); {
 	case err != nil && !strings.EqualFold(group, v1alpha1.GroupVersion.Group):
-		return nil, nil //nolint:nilnil // documented: no policy, no error
+		return nil, nil
 	case err != nil:
 		return nil, err
 	case version != v1alpha1.GroupVersion.String():
