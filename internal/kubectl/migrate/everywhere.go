@@ -4,14 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // foldIntoOne replaces the policies of all ordinary namespaces by one cluster policy, which also covers future namespaces.
@@ -67,18 +64,4 @@ func freeName(existing []v1alpha1.ClusterKickPolicy) string {
 		name = fmt.Sprintf("reload-%d", n)
 	}
 	return name
-}
-
-func writeEverywhere(w *text.Writer, object *v1alpha1.ClusterKickPolicy) error {
-	encoded, err := yaml.Marshal(map[string]any{
-		"apiVersion": v1alpha1.GroupVersion.String(), "kind": v1alpha1.KindClusterPolicy,
-		"metadata": map[string]any{"name": object.Name}, "spec": object.Spec,
-	})
-	if err != nil {
-		return fmt.Errorf("encode the cluster policy: %w", err)
-	}
-	w.Line("---")
-	comment(w, "", "Takes the place of Reloader for every workload of the selected namespaces, including future ones")
-	w.Line("%s\n", strings.TrimSuffix(string(encoded), "\n"))
-	return nil
 }

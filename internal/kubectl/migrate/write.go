@@ -5,8 +5,10 @@ import (
 	"io"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -17,9 +19,11 @@ func (m Migration) WriteYAML(out io.Writer) error {
 		comment(w, "", note)
 	}
 	if m.Everywhere != nil {
-		if err := writeEverywhere(w, m.Everywhere); err != nil {
+		const purpose = "Takes the place of Reloader for every workload of the selected namespaces, including future ones"
+		if err := writePolicy(w, purpose, m.Everywhere, m.Everywhere.Spec); err != nil {
 			return err
 		}
+		w.Line("")
 	} else if len(m.Plans) == 0 {
 		w.Line("# There is no workload that Reloader or Wave restarts.")
 	}
@@ -44,20 +48,17 @@ func (p Plan) write(w *text.Writer) error {
 		}
 	}
 	for _, made := range p.Policies {
-		encoded, err := encode(made)
-		if err != nil {
+		purpose := "Takes the place of Reloader or Wave for " + strings.Join(made.Covers, ", ")
+		if err := writePolicy(w, purpose, made.Object, specOf(made)); err != nil {
 			return err
 		}
-		w.Line("---")
-		comment(w, "", "Takes the place of Reloader or Wave for "+strings.Join(made.Covers, ", "))
-		w.Line("%s", strings.TrimSuffix(encoded, "\n"))
 	}
 	w.Line("")
 	return nil
 }
 
-// encode writes a policy without the fields that are empty, or KICK's own.
-func encode(made Policy) (string, error) {
+// specOf returns the spec of a policy without its empty fields.
+func specOf(made Policy) map[string]any {
 	discovery := map[string]any{"workloadSelector": made.Object.Spec.Discovery.WorkloadSelector}
 	if sources := made.Object.Spec.Discovery.DependencySelector; sources != nil {
 		discovery["dependencySelector"] = sources
@@ -68,14 +69,22 @@ func encode(made Policy) (string, error) {
 			"quietPeriod": text.Duration(restart.QuietPeriod.Duration), "maxQuiet": text.Duration(restart.MaxQuiet.Duration),
 		}
 	}
+	return spec
+}
+
+// writePolicy writes a policy as a YAML document, below a comment on its purpose.
+func writePolicy(w *text.Writer, purpose string, p v1alpha1.Policy, spec any) error {
 	encoded, err := yaml.Marshal(map[string]any{
-		"apiVersion": made.Object.APIVersion, "kind": made.Object.Kind,
-		"metadata": map[string]any{"name": made.Object.Name, "namespace": made.Object.Namespace}, "spec": spec,
+		"apiVersion": v1alpha1.GroupVersion.String(), "kind": p.PolicyKind(), "spec": spec,
+		"metadata": metav1.ObjectMeta{Name: p.GetName(), Namespace: p.GetNamespace()},
 	})
 	if err != nil {
-		return "", fmt.Errorf("encode the policy %s: %w", made.Object.Name, err)
+		return fmt.Errorf("encode the policy %s: %w", p.GetName(), err)
 	}
-	return string(encoded), nil
+	w.Line("---")
+	comment(w, "", purpose)
+	w.Line("%s", strings.TrimSuffix(string(encoded), "\n"))
+	return nil
 }
 
 // comment writes a text in lines of a readable length.
