@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"html"
 	"io"
+	"math"
 	"strings"
 )
 
@@ -87,6 +88,17 @@ func (d *Drawing) Flag(x, y, size float64, class, tip string) {
 // Circle draws a dot with a tooltip.
 func (d *Drawing) Circle(x, y, radius float64, class, tip string) {
 	fmt.Fprintf(&d.body, "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.1f\"%s>%s</circle>\n", x, y, radius, classed(class), tooltip(tip))
+}
+
+// Cut draws a jagged vertical gap over everything that is drawn so far.
+func (d *Drawing) Cut(x, top, bottom float64) {
+	teeth := math.Ceil((bottom - top) / 16)
+	slope := (bottom - top) / teeth / 2
+	path := fmt.Sprintf("M%.1f %.1f", x-2, top) + strings.Repeat(fmt.Sprintf(" l4 %.2f l-4 %.2f", slope, slope), int(teeth))
+	// The narrower stroke leaves only the edges of the wider stroke.
+	for _, stroke := range []string{"var(--muted); stroke-width: 6", "var(--back); stroke-width: 4.5"} {
+		fmt.Fprintf(&d.body, "<path d=\"%s\" style=\"fill: none; stroke: %s\"/>\n", path, stroke)
+	}
 }
 
 func tooltip(tip string) string {
