@@ -16,12 +16,13 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/schedule"
 	"github.com/kick-dev/kick/internal/kubectl/calendar"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // maxDays bounds a calendar.
 const maxDays = 366
 
-func newCalendar(c *connection) *cobra.Command {
+func newCalendar(p *plugin) *cobra.Command {
 	var (
 		files policyFiles
 		days  int
@@ -48,12 +49,12 @@ func newCalendar(c *connection) *cobra.Command {
 					return fmt.Errorf("--time-zone: %q %w", zone, err)
 				}
 			}
-			of, now, err := c.policyToDraw(cmd.Context(), &files, strings.Join(arguments, ""))
+			of, now, err := policyToDraw(cmd.Context(), p, &files, strings.Join(arguments, ""))
 			if err != nil {
 				return err
 			}
 			made := calendar.Of(of, now, days, in)
-			return write(c.streams.Out, as, made, made.WriteText)
+			return write(p.Out, as, made, made.WriteText)
 		},
 	}
 	files.addFlags(cmd)
@@ -64,40 +65,40 @@ func newCalendar(c *connection) *cobra.Command {
 }
 
 // policyToDraw reads a policy and the time from the cluster. With files it needs no cluster, and no name if they hold one policy.
-func (c *connection) policyToDraw(ctx context.Context, files *policyFiles, name string) (v1alpha1.Policy, time.Time, error) {
+func policyToDraw(ctx context.Context, p *plugin, files *policyFiles, name string) (v1alpha1.Policy, time.Time, error) {
 	if len(files.names) > 0 {
-		policies, err := files.read(ctx, c.streams.In)
+		policies, err := files.read(ctx, p.In)
 		if err != nil {
 			return nil, time.Time{}, err
 		}
-		of, err := pickPolicy(policies, *c.flags.Namespace, name)
+		of, err := pickPolicy(policies, *p.flags.Namespace, name)
 		return of, time.Now(), err
 	}
 	if name == "" {
 		return nil, time.Time{}, errors.New("name a policy, as in kubectl kick calendar web, or a file with -f")
 	}
-	s, err := c.open()
+	cluster, err := connection.Open(p.flags, p.version)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	of, err := s.storedPolicy(ctx, name)
-	return of, s.now(), err
+	of, err := storedPolicy(ctx, cluster, name)
+	return of, cluster.Now(), err
 }
 
 // storedPolicy reads a policy by KIND/NAME or by its name. Of two policies with that name it takes the one in the namespace.
-func (s *session) storedPolicy(ctx context.Context, typed string) (v1alpha1.Policy, error) {
+func storedPolicy(ctx context.Context, cluster *connection.Cluster, typed string) (v1alpha1.Policy, error) {
 	kind, name := path.Split(strings.ToLower(typed))
-	own, cluster := &v1alpha1.KickPolicy{}, &v1alpha1.ClusterKickPolicy{}
+	own, clusterWide := &v1alpha1.KickPolicy{}, &v1alpha1.ClusterKickPolicy{}
 	if kind == "ckp/" || strings.HasPrefix(kind, "clusterkickpolic") {
-		return cluster, s.client.Get(ctx, types.NamespacedName{Name: name}, cluster)
+		return clusterWide, cluster.Client.Get(ctx, types.NamespacedName{Name: name}, clusterWide)
 	}
-	switch err := s.client.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, own); {
+	switch err := cluster.Client.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, own); {
 	case err == nil:
 		return own, nil
-	case kind == "" && apierrors.IsNotFound(err) && s.client.Get(ctx, types.NamespacedName{Name: name}, cluster) == nil:
-		return cluster, nil
+	case kind == "" && apierrors.IsNotFound(err) && cluster.Client.Get(ctx, types.NamespacedName{Name: name}, clusterWide) == nil:
+		return clusterWide, nil
 	default:
-		return nil, fmt.Errorf("get the policy %s of namespace %s: %w", name, s.namespace, err)
+		return nil, fmt.Errorf("get the policy %s of namespace %s: %w", name, cluster.Namespace, err)
 	}
 }
 

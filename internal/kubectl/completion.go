@@ -13,10 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // completionTimeout keeps an unreachable cluster from freezing the shell.
@@ -30,7 +30,7 @@ The commands below print scripts that complete "kubectl-kick", for calls without
 
 // prompt is a command line at the moment of a Tab.
 type prompt struct {
-	*connection
+	*plugin
 	// before holds the finished arguments, and word the beginning of the next.
 	before  []string
 	word    string
@@ -41,7 +41,7 @@ type prompt struct {
 type choices func(context.Context, prompt) []string
 
 // addCompletion completes the arguments and flags of all commands.
-func (c *connection) addCompletion(root *cobra.Command) {
+func addCompletion(p *plugin, root *cobra.Command) {
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
 	for flag, list := range map[string]choices{
 		"namespace":      namespaceChoices,
@@ -50,7 +50,7 @@ func (c *connection) addCompletion(root *cobra.Command) {
 		"cluster":        kubeconfigChoices(func(c clientcmdapi.Config) map[string]*clientcmdapi.Cluster { return c.Clusters }),
 		"user":           kubeconfigChoices(func(c clientcmdapi.Config) map[string]*clientcmdapi.AuthInfo { return c.AuthInfos }),
 	} {
-		utilruntime.Must(root.RegisterFlagCompletionFunc(flag, c.completing(list)))
+		utilruntime.Must(root.RegisterFlagCompletionFunc(flag, completing(p, list)))
 	}
 	files := cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault)
 	for _, flag := range []string{"kubeconfig", "cache-dir", "certificate-authority", "client-certificate", "client-key"} {
@@ -59,7 +59,7 @@ func (c *connection) addCompletion(root *cobra.Command) {
 	root.InitDefaultCompletionCmd()
 	for _, cmd := range root.Commands() {
 		if takes, found := operandOf(cmd); found {
-			cmd.ValidArgsFunction = c.completing(takes.choices)
+			cmd.ValidArgsFunction = completing(p, takes.choices)
 		}
 		if cmd.Flag("filename") != nil {
 			utilruntime.Must(cmd.MarkFlagFilename("filename", "yaml", "yml", "json"))
@@ -70,12 +70,12 @@ func (c *connection) addCompletion(root *cobra.Command) {
 	}
 }
 
-func (c *connection) completing(list choices) cobra.CompletionFunc {
+func completing(p *plugin, list choices) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, before []string, word string) ([]string, cobra.ShellCompDirective) {
 		if !cmd.Flags().Changed("request-timeout") {
-			*c.flags.Timeout = completionTimeout
+			*p.flags.Timeout = completionTimeout
 		}
-		words := list(cmd.Context(), prompt{connection: c, before: before, word: word, several: takesSeveral(cmd)})
+		words := list(cmd.Context(), prompt{plugin: p, before: before, word: word, several: takesSeveral(cmd)})
 		words = slices.DeleteFunc(words, func(choice string) bool { return !strings.HasPrefix(choice, word) })
 		if len(words) > 0 && strings.HasSuffix(words[0], "/") {
 			return words, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace // The name follows the kind.
@@ -86,13 +86,13 @@ func (c *connection) completing(list choices) cobra.CompletionFunc {
 
 // names lists the objects of a kind, each after the prefix.
 func (p prompt) names(ctx context.Context, kind schema.GroupVersionKind, prefix string) []string {
-	s, err := p.open()
+	cluster, err := connection.Open(p.flags, p.version)
 	if err != nil {
 		return nil
 	}
 	var list metav1.PartialObjectMetadataList
 	list.SetGroupVersionKind(kind)
-	if err := s.client.List(ctx, &list, client.InNamespace(s.namespace)); err != nil {
+	if err := cluster.Client.List(ctx, &list, cluster.In(false)); err != nil {
 		return nil
 	}
 	names := make([]string, len(list.Items))
@@ -116,7 +116,7 @@ func workloadChoices(ctx context.Context, p prompt) []string {
 	}
 	var kinds []string
 	for _, kind := range workload.Kinds() {
-		kinds = append(kinds, shown(kind, ""))
+		kinds = append(kinds, shown(workload.Key{Kind: kind}))
 	}
 	return kinds
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/doctor"
 )
 
-func newDoctor(c *connection) *cobra.Command {
+func newDoctor(p *plugin) *cobra.Command {
 	var as format
 	cmd := &cobra.Command{
 		Use:   "doctor",
@@ -20,15 +20,15 @@ func newDoctor(c *connection) *cobra.Command {
 			"GitOps tools, policies, requests and notifications, and names a remedy for each trouble. It changes nothing: where\n" +
 			"it asks the API server what would happen, it asks for a dry run. It exits with 1 if there is a problem.",
 		Args: cobra.NoArgs,
-		RunE: c.withSession(func(ctx context.Context, s *session, _ []string) error {
-			kinds, err := discovery.NewDiscoveryClientForConfig(s.config)
+		RunE: p.withSession(func(ctx context.Context, s *session, _ []string) error {
+			kinds, err := discovery.NewDiscoveryClientForConfig(s.Config)
 			if err != nil {
 				return fmt.Errorf("connect to the API server: %w", err)
 			}
-			patient := &doctor.Patient{Client: s.client, Discovery: kinds, Namespace: s.kickNamespace, Version: s.version, Now: s.now}
-			findings := patient.Examine(ctx)
-			err = write(c.streams.Out, as, findings, func(out io.Writer) error { return doctor.WriteText(out, findings) })
-			if err == nil && doctor.Sick(findings) {
+			in := doctor.Input{Client: s.Client, Discovery: kinds, Namespace: s.KickNamespace, Version: p.version, Now: s.Now}
+			findings := doctor.Examine(ctx, in)
+			err = write(p.Out, as, findings, func(out io.Writer) error { return doctor.WriteText(out, findings) })
+			if err == nil && doctor.HasProblem(findings) {
 				return errFindings
 			}
 			return err

@@ -6,9 +6,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
-func newExplain(c *connection) *cobra.Command {
+func newExplain(p *plugin) *cobra.Command {
 	var as format
 	cmd := &cobra.Command{
 		Use:   "explain KIND/NAME",
@@ -18,16 +19,20 @@ func newExplain(c *connection) *cobra.Command {
 			"the controllers use, on what you may read, and says what it could not see. It changes nothing.",
 		Example: "  kubectl kick explain deployment/web -n shop\n  kubectl kick explain sts/orders -o json",
 		Args:    cobra.RangeArgs(1, 2),
-		RunE: c.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
-			inspector, err := s.inspect(ctx, key.Namespace)
+		RunE: p.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
+			inspector, err := inspect.New(ctx, s.Cluster, key.Namespace)
 			if err != nil {
 				return err
 			}
-			report, err := inspector.report(ctx, key)
+			target, err := s.Workload(ctx, key)
 			if err != nil {
 				return err
 			}
-			return write(c.streams.Out, as, report, report.WriteText)
+			report, err := inspector.Report(ctx, target)
+			if err != nil {
+				return err
+			}
+			return write(p.Out, as, report, report.WriteText)
 		}),
 	}
 	formatFlag(cmd, &as, formatText, formatJSON, formatYAML)

@@ -10,7 +10,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -20,7 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
 
-func newMigrate(c *connection) *cobra.Command {
+func newMigrate(p *plugin) *cobra.Command {
 	var everywhere bool
 	cmd := &cobra.Command{
 		Use:   "migrate",
@@ -30,60 +32,65 @@ func newMigrate(c *connection) *cobra.Command {
 			"equivalent. Nothing is changed.",
 		Example: "  kubectl kick migrate -n shop > policies.yaml\n  kubectl kick migrate -A",
 		Args:    cobra.NoArgs,
-		RunE: c.withSession(func(ctx context.Context, s *session, _ []string) error {
-			cluster, err := s.readCluster(ctx, everywhere)
+		RunE: p.withSession(func(ctx context.Context, s *session, _ []string) error {
+			cluster, err := migrationReader{s, everywhere}.readCluster(ctx)
 			if err != nil {
 				return err
 			}
-			return migrate.Of(cluster).WriteYAML(c.streams.Out)
+			return migrate.Of(cluster).WriteYAML(p.Out)
 		}),
 	}
 	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Look at all namespaces")
 	return cmd
 }
 
-// readCluster reads the input of a migration. It reports forbidden reads and continues.
-func (s *session) readCluster(ctx context.Context, everywhere bool) (migrate.Cluster, error) {
-	cluster := migrate.Cluster{Reserved: s.kickNamespace}
+// migrationReader reads the input of a migration. It reports forbidden reads and continues.
+type migrationReader struct {
+	*session
+	everywhere bool
+}
+
+func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, error) {
+	cluster := migrate.Cluster{Reserved: m.KickNamespace}
 	var err error
-	if cluster.Workloads, err = s.managedWorkloads(ctx, everywhere); err != nil {
+	if cluster.Workloads, err = m.managedWorkloads(ctx); err != nil {
 		return cluster, err
 	}
-	unmanaged, err := s.unmanagedWorkloads(ctx, everywhere)
+	unmanaged, err := m.unmanagedWorkloads(ctx)
 	if err != nil {
 		return cluster, err
 	}
 	cluster.Workloads = append(cluster.Workloads, unmanaged...)
-	if cluster.Sources, err = s.annotatedSources(ctx, everywhere); err != nil {
+	if cluster.Sources, err = m.annotatedSources(ctx); err != nil {
 		return cluster, err
 	}
-	if cluster.Reloaders, err = s.reloaders(ctx); err != nil {
+	if cluster.Reloaders, err = m.reloaders(ctx); err != nil {
 		return cluster, err
 	}
 	if slices.ContainsFunc(cluster.Reloaders, func(r migrate.Reloader) bool { return r.SelectsNamespaces() }) {
-		if cluster.Namespaces, err = s.namespaceLabels(ctx, everywhere); err != nil {
+		if cluster.Namespaces, err = m.namespaceLabels(ctx); err != nil {
 			return cluster, err
 		}
 	}
-	if installed, _ := s.installation(ctx); everywhere && installed.watches(metav1.NamespaceAll) { // KICK may not be installed yet.
+	if installed, _ := m.Manager(ctx); m.everywhere && installed.Watches(metav1.NamespaceAll) { // KICK may not be installed yet.
 		var existing v1alpha1.ClusterKickPolicyList
-		if err := s.listIfAllowed(ctx, "ClusterKickPolicies that exist", &existing); err != nil {
+		if err := m.listIfAllowed(ctx, "ClusterKickPolicies that exist", &existing); err != nil {
 			return cluster, err
 		}
 		cluster.Whole, cluster.ClusterPolicies = true, existing.Items
 	}
 	var policies v1alpha1.KickPolicyList
-	err = s.listIfAllowed(ctx, "KickPolicies that exist", &policies, s.in(everywhere))
+	err = m.listIfAllowed(ctx, "KickPolicies that exist", &policies, m.In(m.everywhere))
 	cluster.Policies = policies.Items
 	return cluster, err
 }
 
 // listIfAllowed lists objects. A forbidden list causes a remark, and an unknown kind gives an empty list.
-func (s *session) listIfAllowed(ctx context.Context, what string, list client.ObjectList, options ...client.ListOption) error {
-	err := s.client.List(ctx, list, options...)
+func (m migrationReader) listIfAllowed(ctx context.Context, what string, list client.ObjectList, options ...client.ListOption) error {
+	err := m.Client.List(ctx, list, options...)
 	switch {
 	case apierrors.IsForbidden(err):
-		s.remark("Not seen: %s, which you may not list.", what)
+		m.remark("Not seen: %s, which you may not list.", what)
 	case err != nil && !meta.IsNoMatchError(err):
 		return fmt.Errorf("list %s: %w", what, err)
 	}
@@ -91,8 +98,8 @@ func (s *session) listIfAllowed(ctx context.Context, what string, list client.Ob
 }
 
 // managedWorkloads lists the workloads of the kinds that KICK restarts.
-func (s *session) managedWorkloads(ctx context.Context, everywhere bool) ([]migrate.Workload, error) {
-	list, err := s.workloads().InNamespace(ctx, string(s.in(everywhere)))
+func (m migrationReader) managedWorkloads(ctx context.Context) ([]migrate.Workload, error) {
+	list, err := m.Workloads().InNamespace(ctx, string(m.In(m.everywhere)))
 	if err != nil {
 		return nil, err
 	}
@@ -108,12 +115,12 @@ func (s *session) managedWorkloads(ctx context.Context, everywhere bool) ([]migr
 }
 
 // annotatedSources lists the metadata of Secrets and ConfigMaps, without their content.
-func (s *session) annotatedSources(ctx context.Context, everywhere bool) ([]migrate.Source, error) {
+func (m migrationReader) annotatedSources(ctx context.Context) ([]migrate.Source, error) {
 	var sources []migrate.Source
 	for _, kind := range source.Kinds() {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(schema.GroupVersionKind{Version: "v1", Kind: string(kind) + "List"})
-		if err := s.listIfAllowed(ctx, fmt.Sprintf("annotations of %ss", kind), list, s.in(everywhere)); err != nil {
+		if err := m.listIfAllowed(ctx, fmt.Sprintf("annotations of %ss", kind), list, m.In(m.everywhere)); err != nil {
 			return nil, err
 		}
 		for i := range list.Items {
@@ -127,15 +134,15 @@ func (s *session) annotatedSources(ctx context.Context, everywhere bool) ([]migr
 }
 
 // namespaceLabels reads the labels of the namespaces. It uses Get for a single namespace, since its users often may not list.
-func (s *session) namespaceLabels(ctx context.Context, everywhere bool) (map[string]labels.Set, error) {
+func (m migrationReader) namespaceLabels(ctx context.Context) (map[string]labels.Set, error) {
 	var list corev1.NamespaceList
-	if everywhere {
-		if err := s.listIfAllowed(ctx, "labels of namespaces", &list); err != nil {
+	if m.everywhere {
+		if err := m.listIfAllowed(ctx, "labels of namespaces", &list); err != nil {
 			return nil, err
 		}
 	} else {
 		list.Items = make([]corev1.Namespace, 1)
-		if err := s.client.Get(ctx, client.ObjectKey{Name: s.namespace}, &list.Items[0]); err != nil {
+		if err := m.Client.Get(ctx, client.ObjectKey{Name: m.Namespace}, &list.Items[0]); err != nil {
 			return nil, fmt.Errorf("get the labels of the namespace: %w", err)
 		}
 	}
@@ -143,5 +150,56 @@ func (s *session) namespaceLabels(ctx context.Context, everywhere bool) (map[str
 	for i := range list.Items {
 		found[list.Items[i].Name] = list.Items[i].Labels
 	}
+	return found, nil
+}
+
+// unmanaged are the kinds of workloads that Reloader restarts and KICK does not, with the place of their Pod templates.
+var unmanaged = []struct {
+	schema.GroupVersionKind
+	template []string
+}{
+	{schema.GroupVersionKind{Group: "batch", Version: "v1", Kind: "CronJob"}, []string{"spec", "jobTemplate", "spec", "template"}},
+	{schema.GroupVersionKind{Group: "batch", Version: "v1", Kind: "Job"}, []string{"spec", "template"}},
+	{schema.GroupVersionKind{Group: "argoproj.io", Version: "v1alpha1", Kind: "Rollout"}, []string{"spec", "template"}},
+	{schema.GroupVersionKind{Group: "apps.openshift.io", Version: "v1", Kind: "DeploymentConfig"}, []string{"spec", "template"}},
+}
+
+// unmanagedWorkloads lists the workloads of the kinds that KICK does not restart.
+func (m migrationReader) unmanagedWorkloads(ctx context.Context) ([]migrate.Workload, error) {
+	var workloads []migrate.Workload
+	for _, kind := range unmanaged {
+		list := &unstructured.UnstructuredList{}
+		list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
+		if err := m.listIfAllowed(ctx, kind.Kind+"s", list, m.In(m.everywhere)); err != nil {
+			return nil, err
+		}
+		for i := range list.Items {
+			found, err := unmanagedWorkload(&list.Items[i], kind.template)
+			if err != nil {
+				return nil, err
+			}
+			workloads = append(workloads, found)
+		}
+	}
+	return workloads, nil
+}
+
+func unmanagedWorkload(object *unstructured.Unstructured, path []string) (migrate.Workload, error) {
+	found := migrate.Workload{
+		Namespace: object.GetNamespace(), Kind: object.GetKind(), Name: object.GetName(), Annotations: object.GetAnnotations(),
+	}
+	if owner := metav1.GetControllerOfNoCopy(object); owner != nil && owner.Kind == "CronJob" {
+		// Report a Job under its CronJob, whose name people know.
+		found.Kind, found.Name = owner.Kind, owner.Name
+	}
+	var parsed corev1.PodTemplateSpec
+	template, _, err := unstructured.NestedMap(object.Object, path...)
+	if err == nil {
+		err = runtime.DefaultUnstructuredConverter.FromUnstructured(template, &parsed)
+	}
+	if err != nil {
+		return found, fmt.Errorf("read the Pod template of %s in namespace %s: %w", found, found.Namespace, err)
+	}
+	found.TemplateAnnotations, found.Consumes = parsed.Annotations, migrate.Consumed(&parsed.Spec)
 	return found, nil
 }

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 const (
@@ -22,7 +23,7 @@ const (
 	testCleanupTimeout = 5 * time.Second
 )
 
-func newTestNotification(c *connection) *cobra.Command {
+func newTestNotification(p *plugin) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "test-notification KICKNOTIFICATION",
@@ -31,18 +32,18 @@ func newTestNotification(c *connection) *cobra.Command {
 			"get and patch the notification, and no right to its Secret. It exits with 1 unless the receiver takes the message.",
 		Example: "  kubectl kick test-notification team-chat -n shop",
 		Args:    cobra.ExactArgs(1),
-		RunE: c.withSession(func(ctx context.Context, s *session, arguments []string) error {
+		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
 			if timeout <= 0 {
 				return errors.New("--timeout must be above zero, such as 30s")
 			}
-			result, err := s.testNotification(ctx, arguments[0], timeout)
+			result, err := testNotification(ctx, s.Cluster, arguments[0], timeout)
 			if err != nil {
-				return fmt.Errorf("test the notification %s of namespace %s: %w", arguments[0], s.namespace, err)
+				return fmt.Errorf("test the notification %s of namespace %s: %w", arguments[0], s.Namespace, err)
 			}
 			if !result.Delivered {
 				return fmt.Errorf("kicknotification/%s: the test message was not delivered: %s", arguments[0], result.Failure)
 			}
-			c.say("kicknotification/%s: the receiver took the test message", arguments[0])
+			p.say("kicknotification/%s: the receiver took the test message", arguments[0])
 			return nil
 		}),
 	}
@@ -51,18 +52,20 @@ func newTestNotification(c *connection) *cobra.Command {
 }
 
 // testNotification asks for a test message and waits for the result.
-func (s *session) testNotification(ctx context.Context, name string, timeout time.Duration) (*v1alpha1.NotificationTest, error) {
-	id, key := rand.Text(), types.NamespacedName{Namespace: s.namespace, Name: name}
+func testNotification(
+	ctx context.Context, cluster *connection.Cluster, name string, timeout time.Duration,
+) (*v1alpha1.NotificationTest, error) {
+	id, key := rand.Text(), types.NamespacedName{Namespace: cluster.Namespace, Name: name}
 	asked := &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.NotificationTestAnnotation, id)
-	if err := s.client.Patch(ctx, asked, client.RawPatch(types.MergePatchType, patch)); err != nil {
+	if err := cluster.Client.Patch(ctx, asked, client.RawPatch(types.MergePatchType, patch)); err != nil {
 		return nil, err
 	}
-	defer s.endTest(ctx, asked, id)
+	defer endTest(ctx, cluster, asked, id)
 	var result *v1alpha1.NotificationTest
 	err := wait.PollUntilContextTimeout(ctx, testPollInterval, timeout, false, func(ctx context.Context) (bool, error) {
 		var present v1alpha1.KickNotification
-		if err := s.client.Get(ctx, key, &present); err != nil {
+		if err := cluster.Client.Get(ctx, key, &present); err != nil {
 			return false, err
 		}
 		if result = present.Status.LastTest; result != nil && result.ID == id {
@@ -80,10 +83,11 @@ func (s *session) testNotification(ctx context.Context, name string, timeout tim
 }
 
 // endTest removes the annotation, unless it belongs to another test by now. A manager that returns later then sends no stray message.
-func (s *session) endTest(ctx context.Context, asked *v1alpha1.KickNotification, id string) {
+func endTest(ctx context.Context, cluster *connection.Cluster, asked *v1alpha1.KickNotification, id string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), testCleanupTimeout)
 	defer cancel()
 	path := "/metadata/annotations/" + strings.ReplaceAll(v1alpha1.NotificationTestAnnotation, "/", "~1")
 	patch := fmt.Appendf(nil, `[{"op":"test","path":%[1]q,"value":%[2]q},{"op":"remove","path":%[1]q}]`, path, id)
-	_ = s.client.Patch(ctx, asked, client.RawPatch(types.JSONPatchType, patch)) // A leftover annotation causes one message at most.
+	// A leftover annotation causes one message at most.
+	_ = cluster.Client.Patch(ctx, asked, client.RawPatch(types.JSONPatchType, patch))
 }

@@ -10,11 +10,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
 // opening returns when the gate of a request opens, empty if that is unknown. The status has the opening of a schedule. The
 // end of a quiet period or an interval is computed from the policies, if the user may read them.
-func (s *session) opening(ctx context.Context, r *v1alpha1.KickRequest, find finder) string {
+func opening(ctx context.Context, r *v1alpha1.KickRequest, find finder, now func() time.Time) string {
 	held := r.Status.Gate
 	switch {
 	case held == nil:
@@ -24,40 +26,38 @@ func (s *session) opening(ctx context.Context, r *v1alpha1.KickRequest, find fin
 	case held.Reason != v1alpha1.ReasonQuietPeriod && held.Reason != v1alpha1.ReasonMinInterval:
 		return ""
 	}
-	key := workload.Key{Namespace: r.Namespace, Kind: r.Spec.TargetRef.Kind, Name: r.Spec.TargetRef.Name}
-	target, scope := find(ctx, key)
+	target, scope := find(ctx, connection.TargetOf(r))
 	if target == nil {
 		return ""
 	}
-	return linkOpensAt(r, scope, target.Stamp(), s.now())
+	return linkOpensAt(r, scope, target.Stamp(), now())
 }
 
 // finder returns a workload and its scope. The workload is nil if it is missing or unreadable.
 type finder func(context.Context, workload.Key) (*workload.Workload, policy.Scope)
 
-// findOne is the finder that reads one workload.
-func (s *session) findOne(ctx context.Context, key workload.Key) (*workload.Workload, policy.Scope) {
-	target, err := s.workload(ctx, key)
-	if err != nil {
+// singleFinder returns a finder that reads one workload at a time.
+func singleFinder(cluster *connection.Cluster) finder {
+	return func(ctx context.Context, key workload.Key) (*workload.Workload, policy.Scope) {
+		if target, err := cluster.Workload(ctx, key); err == nil {
+			if scope, err := inspect.Scopes(cluster, nil).Of(ctx, target); err == nil {
+				return target, scope
+			}
+		}
 		return nil, policy.Scope{}
 	}
-	scope, err := s.scopes(nil).Of(ctx, target)
-	if err != nil {
-		return nil, policy.Scope{}
-	}
-	return target, scope
 }
 
 // namespaceFinder returns a finder that lists each namespace once. That saves requests when many workloads wait for one ConfigMap.
-func (s *session) namespaceFinder() finder {
+func namespaceFinder(cluster *connection.Cluster) finder {
 	workloads, policies := map[workload.Key]*workload.Workload{}, map[string][]policy.Policy{}
 	return func(ctx context.Context, key workload.Key) (*workload.Workload, policy.Scope) {
 		if _, asked := policies[key.Namespace]; !asked {
 			var err error
-			if policies[key.Namespace], err = s.scopes(nil).Policies(ctx, key.Namespace); err != nil {
+			if policies[key.Namespace], err = inspect.Scopes(cluster, nil).Policies(ctx, key.Namespace); err != nil {
 				return nil, policy.Scope{}
 			}
-			list, err := s.workloads().InNamespace(ctx, key.Namespace)
+			list, err := cluster.Workloads().InNamespace(ctx, key.Namespace)
 			if err != nil {
 				return nil, policy.Scope{}
 			}
@@ -84,7 +84,7 @@ func linkOpensAt(r *v1alpha1.KickRequest, scope policy.Scope, stamp string, now 
 	gathered := request.Facts{
 		Observed: request.Observed{Changes: changes}, Scope: scope, Stamp: stamp, Live: true, Manual: r.Spec.Manual,
 	}
-	for _, link := range request.Explain(r.Status, gathered, settings(), now).Gate {
+	for _, link := range request.Explain(r.Status, gathered, inspect.Settings(nil), now).Gate {
 		if link.Block != nil && link.Block.Reason == r.Status.Gate.Reason && !link.Block.RecheckAt.IsZero() {
 			return link.Block.RecheckAt.UTC().Format(time.RFC3339)
 		}

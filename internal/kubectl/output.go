@@ -9,8 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/cli-runtime/pkg/printers"
 	"sigs.k8s.io/yaml"
+
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // format of an output.
@@ -69,7 +72,7 @@ type drawable interface {
 }
 
 // write prints an object in the chosen format.
-func write(out io.Writer, as format, object any, text func(io.Writer) error) error {
+func write(out io.Writer, as format, object any, asText func(io.Writer) error) error {
 	switch as {
 	case formatSVG:
 		return object.(drawable).WriteSVG(out)
@@ -88,7 +91,7 @@ func write(out io.Writer, as format, object any, text func(io.Writer) error) err
 		_, err = out.Write(encoded)
 		return err
 	default:
-		return text(out)
+		return asText(out)
 	}
 }
 
@@ -102,3 +105,11 @@ func (p plain) Write(text []byte) (int, error) {
 	}
 	return len(text), nil
 }
+
+// console is the user's terminal. It ignores write errors, because there is nowhere to complain.
+type console struct{ genericiooptions.IOStreams }
+
+// say writes a line to standard output, and remark to standard error.
+func (c console) say(format string, args ...any) { text.NewWriter(c.Out).Line(format, args...) }
+
+func (c console) remark(format string, args ...any) { text.NewWriter(c.ErrOut).Line(format, args...) }

@@ -5,11 +5,15 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -17,13 +21,17 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/obstacle"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/preview"
 	"github.com/kick-dev/kick/webhooks"
 )
 
-func newPreview(c *connection) *cobra.Command {
+func newPreview(p *plugin) *cobra.Command {
 	var (
 		files   policyFiles
 		offline bool
@@ -38,11 +46,27 @@ func newPreview(c *connection) *cobra.Command {
 		Example: "  kubectl kick preview -f policy.yaml\n  kubectl kick preview --offline -R -f manifests/",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			policies, err := files.read(cmd.Context(), c.streams.In)
+			policies, err := files.read(cmd.Context(), p.In)
 			if err != nil {
 				return err
 			}
-			return c.preview(cmd.Context(), policies, offline, as)
+			cluster, now := &connection.Cluster{}, time.Now()
+			if !offline {
+				s, err := p.connect(cmd.Context())
+				if err != nil {
+					return err
+				}
+				cluster, now = s.Cluster, s.Now()
+			}
+			var reports []preview.Report
+			for _, each := range policies {
+				more, err := previewOf(cmd.Context(), cluster, each, offline)
+				if err != nil {
+					return err
+				}
+				reports = append(reports, more...)
+			}
+			return write(p.Out, as, reports, func(out io.Writer) error { return writeReports(out, reports, now) })
 		},
 	}
 	files.addFlags(cmd)
@@ -52,44 +76,24 @@ func newPreview(c *connection) *cobra.Command {
 	return cmd
 }
 
-func (c *connection) preview(ctx context.Context, policies []v1alpha1.Policy, offline bool, as format) error {
-	s := &session{connection: c}
-	now := time.Now()
-	if !offline {
-		opened, err := c.open()
-		if err != nil {
+func writeReports(out io.Writer, reports []preview.Report, now time.Time) error {
+	for i, report := range reports {
+		if i > 0 && !report.Continued {
+			fmt.Fprintln(out) //nolint:errcheck // the next write returns it
+		}
+		if err := report.WriteText(out, now); err != nil {
 			return err
 		}
-		s = opened
-		s.locate(ctx)
-		now = s.now()
 	}
-	var reports []preview.Report
-	for _, p := range policies {
-		more, err := s.previewOf(ctx, p, offline)
-		if err != nil {
-			return err
-		}
-		reports = append(reports, more...)
-	}
-	return write(c.streams.Out, as, reports, func(out io.Writer) error {
-		for i, report := range reports {
-			if i > 0 && !report.Continued {
-				fmt.Fprintln(out) //nolint:errcheck // the next write returns it
-			}
-			if err := report.WriteText(out, now); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	return nil
 }
 
-// previewOf makes a report for each namespace in which a policy would meet workloads, and at least one.
-func (s *session) previewOf(ctx context.Context, p v1alpha1.Policy, offline bool) (reports []preview.Report, err error) {
+// previewOf makes a report for each namespace in which a policy would meet workloads, and at least one. Offline, the
+// cluster is empty.
+func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Policy, offline bool) (reports []preview.Report, err error) {
 	parsed, _ := policy.Parse(p)
 	if !parsed.Cluster {
-		p.SetNamespace(cmp.Or(p.GetNamespace(), s.namespace, metav1.NamespaceDefault))
+		p.SetNamespace(cmp.Or(p.GetNamespace(), cluster.Namespace, metav1.NamespaceDefault))
 	}
 	whole := preview.Report{
 		Namespace: p.GetNamespace(), Policy: cmp.Or(p.GetName(), p.GetGenerateName()), Offline: offline,
@@ -100,9 +104,9 @@ func (s *session) previewOf(ctx context.Context, p v1alpha1.Policy, offline bool
 		whole.Schedule, whole.Warnings = preview.ScheduleOf(parsed.Schedule, time.Now()), webhooks.SpecAdvice(p.Terms(), parsed, time.Now())
 		return []preview.Report{whole}, nil
 	}
-	installed, _ := s.installation(ctx) // The inspector notes a failure.
-	scopes := s.scopes(installed)
-	whole.Schedule, whole.Warnings = preview.ScheduleOf(parsed.Schedule, s.now()), webhooks.Advice(ctx, scopes, s.clock, p)
+	installed, _ := cluster.Manager(ctx) // The inspector notes a failure.
+	scopes := inspect.Scopes(cluster, installed)
+	whole.Schedule, whole.Warnings = preview.ScheduleOf(parsed.Schedule, cluster.Now()), webhooks.Advice(ctx, scopes, cluster.Clock, p)
 	var namespaces []string
 	if namespaces, whole.Replaces, err = reachOf(ctx, scopes, p); err != nil {
 		return nil, err
@@ -110,7 +114,7 @@ func (s *session) previewOf(ctx context.Context, p v1alpha1.Policy, offline bool
 	for _, namespace := range namespaces {
 		report := whole
 		report.Namespace, report.Continued = namespace, len(reports) > 0
-		if err := s.previewWorkloads(ctx, p, parsed, &report); err != nil {
+		if err := previewWorkloads(ctx, cluster, p, parsed.Name, &report); err != nil {
 			return nil, err
 		}
 		if !parsed.Cluster || len(report.Workloads)+len(report.Released) > 0 {
@@ -143,49 +147,49 @@ func reachOf(ctx context.Context, scopes *facts.Scopes, p v1alpha1.Policy) (name
 }
 
 // previewWorkloads looks at the workloads as if the policy were stored.
-func (s *session) previewWorkloads(ctx context.Context, p v1alpha1.Policy, parsed policy.Policy, report *preview.Report) error {
-	inspector, err := s.inspect(ctx, report.Namespace)
+func previewWorkloads(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Policy, name string, report *preview.Report) error {
+	inspector, err := inspect.New(ctx, cluster, report.Namespace)
 	if err != nil {
 		return err
 	}
-	scopes := s.scopes(inspector.installed)
+	scopes := inspector.Scopes()
 	before, err := scopes.Policies(ctx, report.Namespace)
 	if err != nil {
 		return err
 	}
-	scopes.Cache, inspector.policies.tried, inspector.observe = inspector.policies, p, true
+	inspector.Assume(p)
 	after, err := scopes.Policies(ctx, report.Namespace)
 	if err != nil {
 		return err
 	}
-	workloads, err := s.workloads().InNamespace(ctx, report.Namespace)
+	workloads, err := cluster.Workloads().InNamespace(ctx, report.Namespace)
 	if err != nil {
 		return err
 	}
 	slices.SortFunc(workloads, func(a, b *workload.Workload) int { return strings.Compare(a.Key.String(), b.Key.String()) })
-	held, err := s.heldClaims(ctx, report.Namespace, workloads)
+	held, err := heldClaims(ctx, cluster.Client, report.Namespace, workloads)
 	if err != nil {
 		return err
 	}
 	for _, w := range workloads {
 		reaching := reachers(after, w)
-		if !slices.Contains(reaching, parsed.Name) {
-			if slices.Contains(reachers(before, w), parsed.Name) {
-				report.Released = append(report.Released, shown(w.Key.Kind, w.Key.Name))
+		if !slices.Contains(reaching, name) {
+			if slices.Contains(reachers(before, w), name) {
+				report.Released = append(report.Released, shown(w.Key))
 			}
 			continue
 		}
-		of, err := inspector.reportOn(ctx, w)
+		of, err := inspector.Report(ctx, w)
 		if err != nil {
 			return err
 		}
 		report.Workloads = append(report.Workloads, preview.Workload{
-			Name: shown(w.Key.Kind, w.Key.Name), Sources: of.Sources, Verdict: of.Verdict, Decision: of.Decision,
-			Others: slices.DeleteFunc(reaching, func(name string) bool { return name == parsed.Name }), Warning: held[w.Key],
+			Name: shown(w.Key), Sources: of.Sources, Verdict: of.Verdict, Decision: of.Decision,
+			Others: slices.DeleteFunc(reaching, func(other string) bool { return other == name }), Warning: held[w.Key],
 		})
 		report.Unseen = merged(report.Unseen, of.Unseen)
 	}
-	report.Unseen, report.Canaries = merged(inspector.notes, report.Unseen), trialsUnder(after, workloads, report)
+	report.Unseen, report.Canaries = merged(inspector.Unseen, report.Unseen), trialsUnder(after, workloads, report)
 	return nil
 }
 
@@ -208,4 +212,47 @@ func merged(lists ...[]string) []string {
 		}
 	}
 	return all
+}
+
+// heldClaims warns of volume claims that would block the restart of a workload. A user who may not list claims gets no warnings.
+func heldClaims(ctx context.Context, reader client.Reader, namespace string, all []*workload.Workload) (map[workload.Key]string, error) {
+	var claims corev1.PersistentVolumeClaimList
+	switch err := reader.List(ctx, &claims, client.InNamespace(namespace)); {
+	case apierrors.IsForbidden(err):
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("list the volume claims of namespace %s: %w", namespace, err)
+	}
+	warnings := map[workload.Key]string{}
+	for _, w := range all {
+		if deployment, ok := w.Object().(*appsv1.Deployment); ok {
+			warnings[w.Key] = obstacle.HeldClaim(deployment, claims.Items)
+		}
+	}
+	return warnings, nil
+}
+
+// trialsUnder says who would go first with a change of each source that counts in a preview, if all consumers were free to restart.
+func trialsUnder(policies []policy.Policy, workloads []*workload.Workload, report *preview.Report) (trials []preview.Trial) {
+	peers, places := map[string][]canary.Peer{}, map[string]int{}
+	for _, w := range workloads {
+		consumer, state := facts.Consumer{Workload: w, Scope: policy.ScopeOf(policies, w.Labels())}, w.Rollout()
+		if !consumer.Scope.Managed() || !consumer.InTrials() || state.Replicas == 0 {
+			continue
+		}
+		peer := canary.Peer{ID: w.Key.ID(), State: canary.Due, Labelled: w.Canary(), Surges: state.Surges, Replicas: state.Replicas}
+		if state.Manual || state.Paused {
+			peer.State = canary.Held
+		}
+		for _, reference := range w.References() {
+			name := reference.String()
+			peers[name], places[name] = append(peers[name], peer), max(places[name], consumer.Scope.Canaries())
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(peers)) {
+		if trial := preview.TrialOf(name, peers[name], places[name]); len(trial.First) > 0 && len(trial.Then) > 0 && report.Counts(name) {
+			trials = append(trials, trial)
+		}
+	}
+	return trials
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
-func newProceed(c *connection) *cobra.Command {
+func newProceed(p *plugin) *cobra.Command {
 	var override bool
 	cmd := &cobra.Command{
 		Use:   "proceed KIND/NAME",
@@ -21,16 +21,16 @@ func newProceed(c *connection) *cobra.Command {
 			"or any workload that waits for it. Windows and limits still apply, and the next change gets its canary again.",
 		Example: "  kubectl kick proceed deployment/router -n shop",
 		Args:    cobra.RangeArgs(1, 2),
-		RunE: c.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
-			return s.proceed(ctx, shown(key.Kind, key.Name), override)
+		RunE: p.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
+			return proceed(ctx, s, shown(key), override)
 		}),
 	}
 	cmd.Flags().BoolVar(&override, "override", false, "Also pass a canary that a ClusterKickPolicy asks for; takes the override role")
 	return cmd
 }
 
-func (s *session) proceed(ctx context.Context, name string, override bool) error {
-	list, err := s.requests(ctx, false)
+func proceed(ctx context.Context, s *session, name string, override bool) error {
+	list, err := s.Requests(ctx, false)
 	if err != nil {
 		return err
 	}
@@ -38,23 +38,19 @@ func (s *session) proceed(ctx context.Context, name string, override bool) error
 	if err != nil {
 		return err
 	}
-	user, err := s.user(ctx)
+	user, err := s.User(ctx)
 	if err != nil {
 		return err
 	}
 	written := canary.DeepCopy()
 	written.Spec.Proceed = &v1alpha1.Proceed{Stamp: canary.Status.CurrentRollout.ID(), RequestedBy: user, Override: override}
-	if err := s.client.Patch(ctx, written, client.MergeFrom(canary)); err != nil {
+	if err := s.Client.Patch(ctx, written, client.MergeFrom(canary)); err != nil {
 		return fmt.Errorf("let the followers of %s go on: %w", targetOf(canary), err)
 	}
 	for _, follower := range followers {
 		s.say("%s: no longer waits for %s", targetOf(follower), targetOf(canary))
 	}
 	return nil
-}
-
-func targetOf(r *v1alpha1.KickRequest) string {
-	return shown(r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name)
 }
 
 // trialOf finds a canary and its followers by the name of either. It fails if the user's word would not let them go on.

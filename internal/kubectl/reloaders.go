@@ -19,27 +19,27 @@ import (
 const reloaderInfo = "reloader-meta-info"
 
 // reloaders finds the installations of Stakater Reloader by their published options, or else by their Deployments.
-func (s *session) reloaders(ctx context.Context) ([]migrate.Reloader, error) {
-	found, all, err := s.publishedReloaders(ctx)
+func (m migrationReader) reloaders(ctx context.Context) ([]migrate.Reloader, error) {
+	found, all, err := m.publishedReloaders(ctx)
 	if err == nil && len(found) == 0 {
-		found, all, err = s.deployedReloaders(ctx)
+		found, all, err = m.deployedReloaders(ctx)
 	}
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("look for Reloader: %w", err)
 	case !all:
-		s.remark("Not seen: the flags of Reloader, since you may not look for it in all namespaces. Workloads that it restarts by " +
+		m.remark("Not seen: the flags of Reloader, since you may not look for it in all namespaces. Workloads that it restarts by " +
 			"--auto-reload-all or by annotations with other names may be missing.")
 	case len(found) == 0:
-		s.remark("No flags of Reloader were found, so its defaults are assumed.")
+		m.remark("No flags of Reloader were found, so its defaults are assumed.")
 	}
 	return found, nil
 }
 
 // publishedReloaders reads the published options. Options that a removed Reloader left behind count only if no Reloader runs.
-func (s *session) publishedReloaders(ctx context.Context) (found []migrate.Reloader, all bool, err error) {
+func (m migrationReader) publishedReloaders(ctx context.Context) (found []migrate.Reloader, all bool, err error) {
 	var list corev1.ConfigMapList
-	if all, err = s.anywhere(ctx, &list, client.MatchingFields{"metadata.name": reloaderInfo}); err != nil {
+	if all, err = m.anywhere(ctx, &list, client.MatchingFields{"metadata.name": reloaderInfo}); err != nil {
 		return nil, all, err
 	}
 	var gone []migrate.Reloader
@@ -47,10 +47,10 @@ func (s *session) publishedReloaders(ctx context.Context) (found []migrate.Reloa
 		info := &list.Items[i]
 		reloader, err := migrate.Published(info.Namespace, info.Data["reloaderOptions"])
 		if err != nil {
-			s.remark("Not read: ConfigMap %s in namespace %s: %v", info.Name, info.Namespace, err)
+			m.remark("Not read: ConfigMap %s in namespace %s: %v", info.Name, info.Namespace, err)
 			continue
 		}
-		runs, err := s.confine(ctx, &reloader, info.Data["deploymentInfo"])
+		runs, err := m.confine(ctx, &reloader, info.Data["deploymentInfo"])
 		switch {
 		case err != nil:
 			return nil, all, err
@@ -68,54 +68,54 @@ func (s *session) publishedReloaders(ctx context.Context) (found []migrate.Reloa
 
 // confine reads a Reloader's namespaces from its Deployment, because it does not publish them. It returns false if the
 // Deployment is gone.
-func (s *session) confine(ctx context.Context, reloader *migrate.Reloader, published string) (bool, error) {
+func (m migrationReader) confine(ctx context.Context, reloader *migrate.Reloader, published string) (bool, error) {
 	var named struct{ Namespace, Name string }
 	if err := json.Unmarshal([]byte(published), &named); err != nil || named.Name == "" {
 		return true, nil //nolint:nilerr // Reloader does not have to know its Deployment.
 	}
 	var deployment appsv1.Deployment
-	err := s.client.Get(ctx, client.ObjectKey{Namespace: named.Namespace, Name: named.Name}, &deployment)
+	err := m.Client.Get(ctx, client.ObjectKey{Namespace: named.Namespace, Name: named.Name}, &deployment)
 	switch {
 	case apierrors.IsNotFound(err):
 		return false, nil
 	case apierrors.IsForbidden(err):
-		s.remark("Not seen: the Deployment of Reloader in namespace %s, which may confine it to some namespaces.", named.Namespace)
+		m.remark("Not seen: the Deployment of Reloader in namespace %s, which may confine it to some namespaces.", named.Namespace)
 		return true, nil
 	case err != nil:
 		return false, err
 	}
-	reloader.Only = s.deployed(&deployment).Only
+	reloader.Only = m.deployed(&deployment).Only
 	return true, nil
 }
 
 // deployedReloaders finds Reloaders by their Deployments.
-func (s *session) deployedReloaders(ctx context.Context) (found []migrate.Reloader, all bool, err error) {
+func (m migrationReader) deployedReloaders(ctx context.Context) (found []migrate.Reloader, all bool, err error) {
 	var list appsv1.DeploymentList
-	if all, err = s.anywhere(ctx, &list); err != nil {
+	if all, err = m.anywhere(ctx, &list); err != nil {
 		return nil, all, err
 	}
 	for i := range list.Items {
 		if migrate.IsReloader(&list.Items[i]) {
-			found = append(found, s.deployed(&list.Items[i]))
+			found = append(found, m.deployed(&list.Items[i]))
 		}
 	}
 	return found, all, nil
 }
 
-func (s *session) deployed(deployment *appsv1.Deployment) migrate.Reloader {
+func (m migrationReader) deployed(deployment *appsv1.Deployment) migrate.Reloader {
 	reloader, err := migrate.Running(deployment)
 	if err != nil {
-		s.remark("Not read: Deployment %s in namespace %s: %v", deployment.Name, deployment.Namespace, err)
+		m.remark("Not read: Deployment %s in namespace %s: %v", deployment.Name, deployment.Namespace, err)
 	}
 	return reloader
 }
 
 // anywhere lists objects in all namespaces. If that is forbidden, it lists the current namespace and returns false.
-func (s *session) anywhere(ctx context.Context, list client.ObjectList, options ...client.ListOption) (all bool, err error) {
-	if err = s.client.List(ctx, list, options...); !apierrors.IsForbidden(err) {
+func (m migrationReader) anywhere(ctx context.Context, list client.ObjectList, options ...client.ListOption) (all bool, err error) {
+	if err = m.Client.List(ctx, list, options...); !apierrors.IsForbidden(err) {
 		return true, err
 	}
-	err = s.client.List(ctx, list, append(options, client.InNamespace(s.namespace))...)
+	err = m.Client.List(ctx, list, append(options, client.InNamespace(m.Namespace))...)
 	if apierrors.IsForbidden(err) {
 		err = nil
 	}

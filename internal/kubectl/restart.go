@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	authenticationv1 "k8s.io/api/authentication/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,6 +22,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
 // restartOptions are the flags of the command restart.
@@ -32,7 +34,7 @@ type restartOptions struct {
 	timeout                       time.Duration
 }
 
-func newRestart(c *connection) *cobra.Command {
+func newRestart(p *plugin) *cobra.Command {
 	var options restartOptions
 	cmd := &cobra.Command{
 		Use:   "restart (KIND/NAME... | KIND[,KIND] [NAME...] | -l SELECTOR | --all)",
@@ -47,16 +49,16 @@ func newRestart(c *connection) *cobra.Command {
 			_, err := parseSelection("", arguments, options.selector, options.all)
 			return err
 		},
-		RunE: c.withSession(func(ctx context.Context, s *session, arguments []string) error {
-			switch chosen, err := parseSelection(s.namespace, arguments, options.selector, options.all); {
+		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
+			switch chosen, err := parseSelection(s.Namespace, arguments, options.selector, options.all); {
 			case err != nil:
 				return err
 			case !options.withdraw:
-				return s.restart(ctx, chosen, options)
+				return restarter{s, options}.restart(ctx, chosen)
 			case options.override || options.wait || options.reason != "":
 				return errors.New("--withdraw asks for no restart: leave out --override, --reason and --wait")
 			default:
-				return s.withdraw(ctx, chosen)
+				return withdraw(ctx, s, chosen)
 			}
 		}),
 	}
@@ -71,59 +73,63 @@ func newRestart(c *connection) *cobra.Command {
 	return cmd
 }
 
-func (s *session) restart(ctx context.Context, chosen selection, options restartOptions) error {
+// restarter asks for restarts, and reports how they go.
+type restarter struct {
+	*session
+	options restartOptions
+}
+
+func (s restarter) restart(ctx context.Context, chosen selection) error {
 	// A user who may not read KICK's Deployment may still ask for a restart.
-	installed, err := s.installation(ctx)
-	if err == nil && !installed.watches(s.namespace) {
-		return notWatched(s.namespace)
+	installed, err := s.Manager(ctx)
+	if err == nil && !installed.Watches(s.Namespace) {
+		return installation.NotWatched(s.Namespace)
 	}
-	restarts, failures := s.askAll(ctx, installed, chosen, options)
-	if options.wait {
+	restarts, failures := s.askAll(ctx, installed, chosen)
+	if s.options.wait {
 		var cancel context.CancelFunc
-		ctx, cancel = watchtools.ContextWithOptionalTimeout(ctx, max(options.timeout, 0))
+		ctx, cancel = watchtools.ContextWithOptionalTimeout(ctx, max(s.options.timeout, 0))
 		defer cancel()
 	}
-	deadline, hint := s.now().Add(answerPatience), options.override && apierrors.IsInvalid(failures)
+	deadline, hint := s.Now().Add(answerPatience), s.options.override && apierrors.IsInvalid(failures)
 	for _, a := range restarts {
-		text, overridable := a.prospect(s.answered(ctx, a.request, deadline), s.now())
-		s.say("%s: asked for a restart (kickrequest/%s); %s", a.name(), a.request.Name, text)
+		text, overridable := a.whenItRuns(answered(ctx, s.Cluster, a.request, deadline), s.Now())
+		s.say("%s: asked for a restart (kickrequest/%s); %s", targetOf(a.request), a.request.Name, text)
 		hint = hint || overridable
 	}
-	if hint && !installed.unchecked() {
+	if hint && !installed.WithoutWebhooks() {
 		s.say("%s", overrideHint(installed))
 	}
-	if options.wait && len(restarts) > 0 {
+	if s.options.wait && len(restarts) > 0 {
 		return errors.Join(failures, s.await(ctx, restarts))
 	}
 	return failures
 }
 
 // askAll asks for the restart of each chosen workload. A failure does not stop the others.
-func (s *session) askAll(
-	ctx context.Context, installed *installation, chosen selection, options restartOptions,
-) (restarts []asked, failures error) {
-	policies, err := s.scopes(installed).Policies(ctx, s.namespace)
+func (s restarter) askAll(ctx context.Context, installed *installation.Manager, chosen selection) (restarts []asked, failures error) {
+	policies, err := inspect.Scopes(s.Cluster, installed).Policies(ctx, s.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	user, err := s.user(ctx)
+	user, err := s.User(ctx)
 	if err != nil {
 		return nil, err
 	}
-	targets, failures := s.selected(ctx, chosen)
+	targets, failures := chosen.read(ctx, s.Cluster)
 	for _, target := range targets {
-		switch scope, name := policy.ScopeOf(policies, target.Labels()), shown(target.Key.Kind, target.Key.Name); {
+		switch scope, name := policy.ScopeOf(policies, target.Labels()), shown(target.Key); {
 		case scope.Managed():
 			written, err := s.ask(ctx, target, &v1alpha1.ManualRestart{
-				RequestedAt: metav1.NewMicroTime(s.now().UTC().Truncate(time.Microsecond)), RequestedBy: user,
-				Reason: options.reason, Override: options.override,
+				RequestedAt: metav1.NewMicroTime(s.Now().UTC().Truncate(time.Microsecond)), RequestedBy: user,
+				Reason: s.options.reason, Override: s.options.override,
 			})
 			if failures = errors.Join(failures, err); err == nil {
 				restarts = append(restarts, asked{request: written, scope: scope})
 			}
 		case len(chosen.named) > 0:
 			failures = errors.Join(failures, fmt.Errorf("%s is not managed: no policy selects it in namespace %s, "+
-				"so KICK does not restart it; `kubectl rollout restart` does", name, s.namespace))
+				"so KICK does not restart it; `kubectl rollout restart` does", name, s.Namespace))
 		default:
 			s.say("%s: skipped, because no policy selects it", name)
 		}
@@ -134,45 +140,27 @@ func (s *session) askAll(
 	return restarts, failures
 }
 
-// user asks the API server for the caller's user name.
-func (s *session) user(ctx context.Context) (string, error) {
-	review := &authenticationv1.SelfSubjectReview{}
-	if err := s.client.Create(ctx, review); err != nil {
-		return "", fmt.Errorf("ask the API server who you are: %w", err)
-	}
-	return review.Status.UserInfo.Username, nil
-}
-
-// requestFor returns a new request of a workload.
-func requestFor(target *workload.Workload) *v1alpha1.KickRequest {
-	return &v1alpha1.KickRequest{
-		TypeMeta:   requestType,
-		ObjectMeta: metav1.ObjectMeta{Namespace: target.Key.Namespace, Name: request.Name(target.Key.Kind, target.Key.Name)},
-		Spec:       v1alpha1.KickRequestSpec{TargetRef: target.TargetRef()},
-	}
-}
-
 // ask writes the manual restart to the workload's request, and creates the request if there is none.
-func (s *session) ask(ctx context.Context, target *workload.Workload, manual *v1alpha1.ManualRestart) (*v1alpha1.KickRequest, error) {
+func (s restarter) ask(ctx context.Context, target *workload.Workload, manual *v1alpha1.ManualRestart) (*v1alpha1.KickRequest, error) {
 	var old, written *v1alpha1.KickRequest
 	lost := func(err error) bool {
 		return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.IsNotFound(err)
 	}
 	err := retry.OnError(retry.DefaultBackoff, lost, func() error {
-		old = requestFor(target)
-		err := s.client.Get(ctx, client.ObjectKeyFromObject(old), old)
+		old = connection.NewRequest(target)
+		err := s.Client.Get(ctx, client.ObjectKeyFromObject(old), old)
 		written = old.DeepCopy()
 		written.Spec.Manual = manual
 		switch {
 		case apierrors.IsNotFound(err):
-			return s.client.Create(ctx, written)
+			return s.Client.Create(ctx, written)
 		case err != nil:
 			return err
 		default:
-			return s.client.Patch(ctx, written, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{}))
+			return s.Client.Patch(ctx, written, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{}))
 		}
 	})
-	name := shown(target.Key.Kind, target.Key.Name)
+	name := shown(target.Key)
 	if apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook") {
 		err = fmt.Errorf("a webhook does not answer; `kubectl kick doctor` tells if KICK is down: %w", err)
 	}
@@ -186,22 +174,22 @@ func (s *session) ask(ctx context.Context, target *workload.Workload, manual *v1
 }
 
 // await follows the requests until all restarts have ended.
-func (s *session) await(ctx context.Context, restarts []asked) (failures error) {
+func (s restarter) await(ctx context.Context, restarts []asked) (failures error) {
 	open, last := slices.Clone(restarts), map[string]string{}
-	err := s.follow(ctx, false, restarts[0].request.ResourceVersion, func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
+	err := s.Follow(ctx, false, restarts[0].request.ResourceVersion, func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
 		open = slices.DeleteFunc(open, func(a asked) bool {
 			if r.Name != a.request.Name || r.CreationTimestamp.Before(&a.request.CreationTimestamp) {
 				return false
 			}
 			if line := progress(r); line != last[r.Name] && concerns(r, a.request.Generation) {
 				if last[r.Name] = line; len(restarts) > 1 {
-					line = a.name() + ": " + line
+					line = targetOf(a.request) + ": " + line
 				}
 				s.say("%s", line)
 			}
 			over, failure := a.ended(kind, r)
 			if failure != nil {
-				failures = errors.Join(failures, fmt.Errorf("%s: %w", a.name(), failure))
+				failures = errors.Join(failures, fmt.Errorf("%s: %w", targetOf(a.request), failure))
 			}
 			return over
 		})
@@ -212,7 +200,7 @@ func (s *session) await(ctx context.Context, restarts []asked) (failures error) 
 	}
 	for _, a := range open {
 		failures = errors.Join(failures, fmt.Errorf("%s: gave up waiting, and the restart stays asked for; last seen: %s",
-			a.name(), cmp.Or(last[a.request.Name], "no answer from KICK")))
+			targetOf(a.request), cmp.Or(last[a.request.Name], "no answer from KICK")))
 	}
 	return failures
 }

@@ -10,15 +10,13 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
-	testingclock "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // A request in a namespace that KICK does not work in would stay as it is for ever.
@@ -26,7 +24,7 @@ func TestRestartFailsInAnUnwatchedNamespace(t *testing.T) {
 	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
 	all := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
 	cluster := interceptor.NewClient(
-		fake.NewClientBuilder().WithScheme(scheme()).WithObjects(web, all, manager("--watch-namespaces=bank")).Build(), interceptor.Funcs{
+		fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(web, all, manager("--watch-namespaces=bank")).Build(), interceptor.Funcs{
 			Create: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.CreateOption) error {
 				if _, who := object.(*authenticationv1.SelfSubjectReview); who {
 					return nil
@@ -35,11 +33,8 @@ func TestRestartFailsInAnUnwatchedNamespace(t *testing.T) {
 			},
 		})
 	var out bytes.Buffer
-	s := &session{
-		connection: &connection{streams: genericiooptions.IOStreams{Out: &out, ErrOut: &out}, kickNamespace: "kick-system"},
-		client:     cluster, clock: servertime.New(testingclock.NewFakePassiveClock(time.Unix(0, 0))), namespace: "shop",
-	}
-	err := s.restart(t.Context(), selection{named: []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}}, restartOptions{})
+	s := sessionOn(cluster, time.Unix(0, 0), &out, &out)
+	err := restarter{session: s}.restart(t.Context(), selection{named: []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}})
 	if err == nil || !strings.Contains(err.Error(), "KICK does not work in namespace shop") {
 		t.Errorf("%v\n%s", err, &out)
 	}

@@ -6,12 +6,20 @@ package kubectl
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
 // errFindings makes a command exit with 1 and print nothing more.
@@ -29,25 +37,74 @@ func Run(ctx context.Context, version string, streams genericiooptions.IOStreams
 		return 0
 	case errors.Is(err, errFindings):
 	default:
-		(&connection{streams: streams}).remark("error: %s", withRemedy(err))
+		console{streams}.remark("error: %s", withRemedy(err))
 	}
 	return 1
 }
 
-func newVersion(c *connection) *cobra.Command {
+// plugin holds what all commands have before they connect.
+type plugin struct {
+	console
+	flags         *genericclioptions.ConfigFlags
+	version       string
+	kickNamespace string
+}
+
+// session is what a command works with: the cluster and the user's terminal.
+type session struct {
+	*connection.Cluster
+	console
+}
+
+// connect opens a connection and finds KICK's namespace, unless --kick-namespace names it.
+func (p *plugin) connect(ctx context.Context) (*session, error) {
+	cluster, err := connection.Open(p.flags, p.version)
+	if err != nil {
+		return nil, err
+	}
+	if cluster.KickNamespace = p.kickNamespace; p.kickNamespace == "" {
+		cluster.KickNamespace = installation.Locate(ctx, cluster.Client, cluster.Namespace)
+	}
+	return &session{cluster, p.console}, nil
+}
+
+// withSession makes the RunE of a command that needs the cluster.
+func (p *plugin) withSession(run func(context.Context, *session, []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, arguments []string) error {
+		s, err := p.connect(cmd.Context())
+		if err != nil {
+			return err
+		}
+		return run(cmd.Context(), s, arguments)
+	}
+}
+
+// withWorkload makes the RunE of a command whose arguments name a workload.
+func (p *plugin) withWorkload(run func(context.Context, *session, workload.Key) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, arguments []string) error {
+		key, err := parseWorkload("", arguments) // A usage error does not wait for the cluster.
+		if err != nil {
+			return err
+		}
+		return p.withSession(func(ctx context.Context, s *session, _ []string) error {
+			key.Namespace = s.Namespace
+			return run(ctx, s, key)
+		})(cmd, arguments)
+	}
+}
+
+func newVersion(p *plugin) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Show the version of the plugin",
 		Long:  "Shows the version of the plugin. `kubectl kick doctor` shows the version of KICK in the cluster, too.",
 		Args:  cobra.NoArgs,
-		Run:   func(*cobra.Command, []string) { c.say("kubectl kick version %s", c.version) },
+		Run:   func(*cobra.Command, []string) { p.say("kubectl kick version %s", p.version) },
 	}
 }
 
 func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command {
-	to := &connection{
-		flags: genericclioptions.NewConfigFlags(true), streams: streams, version: version,
-	}
+	p := &plugin{console: console{streams}, flags: genericclioptions.NewConfigFlags(true), version: version}
 	root := &cobra.Command{
 		Use:   "kubectl-kick",
 		Short: "Show what KICK does and why, and ask it for restarts",
@@ -62,15 +119,28 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	root.SetErr(streams.ErrOut)
 	root.SetIn(streams.In)
 	flags := root.PersistentFlags()
-	to.flags.AddFlags(flags)
-	flags.StringVar(&to.kickNamespace, "kick-namespace", "", "The namespace that KICK is installed in; by default the plugin looks for it")
-	for _, add := range []func(*connection) *cobra.Command{
+	p.flags.AddFlags(flags)
+	flags.StringVar(&p.kickNamespace, "kick-namespace", "", "The namespace that KICK is installed in; by default the plugin looks for it")
+	for _, add := range []func(*plugin) *cobra.Command{
 		newStatus, newExplain, newWait, newRestart, newPreview, newCalendar, newTimeline, newDoctor, newMigrate, newVersion,
 		newProceed, newTestNotification, newOptions,
 	} {
-		root.AddCommand(add(to))
+		root.AddCommand(add(p))
 	}
 	explainUsage(root)
-	to.addCompletion(root)
+	addCompletion(p, root)
 	return root
+}
+
+// withRemedy adds a remedy to the text of an error, if it knows one.
+func withRemedy(err error) string {
+	text := err.Error()
+	switch {
+	case meta.IsNoMatchError(err) && strings.Contains(text, v1alpha1.GroupVersion.Group):
+		return text + "\nThis cluster does not know KICK's kinds. `kubectl kick doctor` says what is missing."
+	case apierrors.IsForbidden(err):
+		return text + "\nWhich rights a command needs: docs/kubectl-kick.md."
+	default:
+		return text
+	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // selection chooses workloads as kubectl rollout restart does: by name, or else by kinds and labels.
@@ -73,23 +74,47 @@ func (c *selection) addNames(namespace, prefix string, names []string) error {
 	return nil
 }
 
-// selected reads the chosen workloads. It returns the others even if a named workload is missing.
-func (s *session) selected(ctx context.Context, chosen selection) (targets []*workload.Workload, err error) {
-	for _, key := range chosen.named {
-		target, failure := s.workload(ctx, key)
+// read reads the chosen workloads. It returns the others even if a named workload is missing.
+func (c *selection) read(ctx context.Context, cluster *connection.Cluster) (targets []*workload.Workload, err error) {
+	for _, key := range c.named {
+		target, failure := cluster.Workload(ctx, key)
 		if err = errors.Join(err, failure); failure == nil {
 			targets = append(targets, target)
 		}
 	}
-	if len(chosen.named) > 0 {
+	if len(c.named) > 0 {
 		return targets, err
 	}
-	targets, err = s.workloads().InNamespace(ctx, s.namespace)
+	targets, err = cluster.Workloads().InNamespace(ctx, cluster.Namespace)
 	targets = slices.DeleteFunc(targets, func(w *workload.Workload) bool {
-		return !slices.Contains(chosen.kinds, w.Key.Kind) || !chosen.labels.Matches(w.Labels())
+		return !slices.Contains(c.kinds, w.Key.Kind) || !c.labels.Matches(w.Labels())
 	})
 	if err == nil && len(targets) == 0 {
-		err = fmt.Errorf("no workload of namespace %s matches", s.namespace)
+		err = fmt.Errorf("no workload of namespace %s matches", cluster.Namespace)
 	}
 	return targets, err
 }
+
+// parseWorkload reads KIND/NAME or KIND NAME.
+func parseWorkload(namespace string, arguments []string) (workload.Key, error) {
+	text := strings.Join(arguments, "/")
+	kind, name, found := strings.Cut(text, "/")
+	plain, _, _ := strings.Cut(kind, ".")
+	known, ok := workload.KindNamed(plain)
+	switch {
+	case ok && name == "":
+		return workload.Key{}, fmt.Errorf("%q lacks the name of the workload: write %s/NAME", text, kind)
+	case len(arguments) > 1 && strings.Contains(arguments[0], "/"):
+		return workload.Key{}, fmt.Errorf("%q is one argument too many: name a single workload", arguments[1])
+	case !found || name == "" || strings.Contains(name, "/"):
+		return workload.Key{}, fmt.Errorf("%q names no workload: write KIND/NAME, such as deployment/web", strings.Join(arguments, " "))
+	case !ok:
+		return workload.Key{}, fmt.Errorf("%q is not a kind that KICK restarts: write deployment, statefulset or daemonset", kind)
+	}
+	return workload.Key{Namespace: namespace, Kind: known, Name: name}, nil
+}
+
+// shown formats a workload as kind/name, which the commands also accept.
+func shown(key workload.Key) string { return key.ID().String() }
+
+func targetOf(r *v1alpha1.KickRequest) string { return shown(connection.TargetOf(r)) }

@@ -14,9 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/cli-runtime/pkg/printers"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // statusOptions are the flags of the command status.
@@ -25,7 +25,7 @@ type statusOptions struct {
 	as                       format
 }
 
-func newStatus(c *connection) *cobra.Command {
+func newStatus(p *plugin) *cobra.Command {
 	var options statusOptions
 	cmd := &cobra.Command{
 		Use:   "status [KIND/NAME]",
@@ -34,8 +34,8 @@ func newStatus(c *connection) *cobra.Command {
 			"of which changes.",
 		Example: "  kubectl kick status -A\n  kubectl kick status -n shop -w\n  kubectl kick status deployment/web --ended",
 		Args:    cobra.MaximumNArgs(2),
-		RunE: c.withSession(func(ctx context.Context, s *session, arguments []string) error {
-			return s.status(ctx, options, arguments)
+		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
+			return showStatus(ctx, s, options, arguments)
 		}),
 	}
 	flags := cmd.Flags()
@@ -46,15 +46,16 @@ func newStatus(c *connection) *cobra.Command {
 	return cmd
 }
 
-func (s *session) status(ctx context.Context, options statusOptions, arguments []string) error {
-	if options.watch && (options.as == formatJSON || options.as == formatYAML) {
+func showStatus(ctx context.Context, s *session, options statusOptions, arguments []string) error {
+	encoded := options.as == formatJSON || options.as == formatYAML
+	if options.watch && encoded {
 		return fmt.Errorf("-w shows text alone; leave out -o %s", options.as)
 	}
-	wanted, err := s.wanted(options, arguments)
+	wanted, err := requestFilter(arguments, options.ended)
 	if err != nil {
 		return err
 	}
-	list, err := s.requests(ctx, options.everywhere)
+	list, err := s.Requests(ctx, options.everywhere)
 	if err != nil {
 		return err
 	}
@@ -62,44 +63,41 @@ func (s *session) status(ctx context.Context, options statusOptions, arguments [
 	slices.SortFunc(found, func(a, b v1alpha1.KickRequest) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
-	switch options.as {
-	case formatJSON, formatYAML:
-		shown := &v1alpha1.KickRequestList{TypeMeta: listType, Items: found}
-		for i := range shown.Items {
-			shown.Items[i].TypeMeta = requestType
-			shown.Items[i].ManagedFields = nil
+	if encoded {
+		for i := range found {
+			found[i].TypeMeta, found[i].ManagedFields = connection.RequestType, nil
 		}
-		return write(s.streams.Out, options.as, shown, nil)
-	default:
+		listType := metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"}
+		return write(s.Out, options.as, &v1alpha1.KickRequestList{TypeMeta: listType, Items: found}, nil)
 	}
-	table := newStatusTable(s.streams.Out, options.everywhere, options.as == formatWide)
-	find := s.namespaceFinder()
+	table := &statusTable{tabWriter: printers.GetNewTabWriter(s.Out), everywhere: options.everywhere, wide: options.as == formatWide}
+	find := namespaceFinder(s.Cluster)
 	if len(arguments) > 0 {
-		find = s.findOne
+		find = singleFinder(s.Cluster)
 	}
 	for i := range found {
-		table.add(&found[i], s.opening(ctx, &found[i], find), s.now())
+		table.add(&found[i], opening(ctx, &found[i], find, s.Now), s.Now())
 	}
-	if err := table.flush(); err != nil {
+	if err := table.Flush(); err != nil {
 		return err
 	}
 	if len(found) == 0 {
-		s.remark("%s", s.nothing(options, arguments))
+		s.remark("%s", nothingFound(s.Namespace, options, arguments))
 	}
-	s.remarkOnFailures(list.Items, options, arguments)
+	remarkOnFailures(s.console, list.Items, options, arguments)
 	if !options.watch {
 		return nil
 	}
-	return s.follow(ctx, options.everywhere, list.ResourceVersion, func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
+	return s.Follow(ctx, options.everywhere, list.ResourceVersion, func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
 		if len(arguments) > 0 && !wanted(r) {
 			return false, nil
 		}
-		return false, s.showChange(ctx, table, kind, r)
+		return false, showChange(ctx, s, table, kind, r)
 	})
 }
 
 // remarkOnFailures counts the failed restarts that the table leaves out because they have ended.
-func (s *session) remarkOnFailures(requests []v1alpha1.KickRequest, options statusOptions, arguments []string) {
+func remarkOnFailures(out console, requests []v1alpha1.KickRequest, options statusOptions, arguments []string) {
 	failed := 0
 	for i := range requests {
 		if requests[i].Status.Phase == v1alpha1.PhaseFailed {
@@ -107,61 +105,36 @@ func (s *session) remarkOnFailures(requests []v1alpha1.KickRequest, options stat
 		}
 	}
 	if failed > 0 && !options.ended && len(arguments) == 0 {
-		s.remark("Failed restarts: %d; --ended shows them.", failed)
+		out.remark("Failed restarts: %d; --ended shows them.", failed)
 	}
 }
 
 // showChange prints a changed request, even if it has ended. For a deleted request it prints a remark.
-func (s *session) showChange(ctx context.Context, table *statusTable, kind watch.EventType, r *v1alpha1.KickRequest) error {
+func showChange(ctx context.Context, s *session, table *statusTable, kind watch.EventType, r *v1alpha1.KickRequest) error {
 	if kind == watch.Deleted {
-		s.remark("The request of %s in namespace %s is gone.", shown(r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name), r.Namespace)
+		s.remark("The request of %s in namespace %s is gone.", targetOf(r), r.Namespace)
 		return nil
 	}
-	table.add(r, s.opening(ctx, r, s.findOne), s.now())
-	return table.flush()
+	table.add(r, opening(ctx, r, singleFinder(s.Cluster), s.Now), s.Now())
+	return table.Flush()
 }
 
-var (
-	requestType = metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequest"}
-	listType    = metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequestList"}
-)
-
-// wanted returns the filter that the flags and arguments describe.
-func (s *session) wanted(options statusOptions, arguments []string) (func(*v1alpha1.KickRequest) bool, error) {
+// requestFilter admits the request of the named workload. Without a name it admits the open requests, and the ended ones if asked.
+func requestFilter(arguments []string, ended bool) (func(*v1alpha1.KickRequest) bool, error) {
 	if len(arguments) == 0 {
-		return func(r *v1alpha1.KickRequest) bool { return options.ended || !r.Status.Phase.Terminal() }, nil
+		return func(r *v1alpha1.KickRequest) bool { return ended || !r.Status.Phase.Terminal() }, nil
 	}
-	key, err := parseWorkload(s.namespace, arguments)
-	if err != nil {
-		return nil, err
-	}
-	return func(r *v1alpha1.KickRequest) bool {
-		return r.Spec.TargetRef.Kind == key.Kind && r.Spec.TargetRef.Name == key.Name
-	}, nil
+	key, err := parseWorkload("", arguments)
+	return func(r *v1alpha1.KickRequest) bool { return connection.TargetOf(r).ID() == key.ID() }, err
 }
 
-func (s *session) requests(ctx context.Context, everywhere bool) (*v1alpha1.KickRequestList, error) {
-	list := &v1alpha1.KickRequestList{}
-	if err := s.client.List(ctx, list, s.in(everywhere)); err != nil {
-		return nil, fmt.Errorf("list the requests: %w", err)
-	}
-	return list, nil
-}
-
-func (s *session) in(everywhere bool) client.InNamespace {
-	if everywhere {
-		return metav1.NamespaceAll
-	}
-	return client.InNamespace(s.namespace)
-}
-
-func (s *session) nothing(options statusOptions, arguments []string) string {
-	where := "in namespace " + s.namespace
+func nothingFound(namespace string, options statusOptions, arguments []string) string {
+	where := "in namespace " + namespace
 	if options.everywhere {
 		where = "in any namespace"
 	}
-	if key, err := parseWorkload(s.namespace, arguments); err == nil {
-		return fmt.Sprintf("There is no request of %s %s.", shown(key.Kind, key.Name), where)
+	if key, err := parseWorkload(namespace, arguments); err == nil {
+		return fmt.Sprintf("There is no request of %s %s.", shown(key), where)
 	}
 	if options.ended {
 		return "There are no requests " + where + "."
@@ -169,71 +142,24 @@ func (s *session) nothing(options statusOptions, arguments []string) string {
 	return "Nothing waits " + where + "."
 }
 
-// follow passes changes of requests to the callback until it returns true or the context ends.
-func (s *session) follow(
-	ctx context.Context, everywhere bool, version string, handle func(watch.EventType, *v1alpha1.KickRequest) (bool, error),
-) error {
-	for {
-		changes, err := s.client.Watch(ctx, &v1alpha1.KickRequestList{}, s.in(everywhere),
-			&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: version}})
-		if err != nil {
-			return fmt.Errorf("watch the requests: %w", err)
-		}
-		done, err := pump(ctx, changes, &version, handle)
-		if done || err != nil || ctx.Err() != nil {
-			return err
-		}
-	}
-}
-
-// pump forwards the events of one watch. The API server closes every watch after a while.
-func pump(
-	ctx context.Context, changes watch.Interface, version *string, handle func(watch.EventType, *v1alpha1.KickRequest) (bool, error),
-) (bool, error) {
-	defer changes.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return true, nil
-		case event, more := <-changes.ResultChan():
-			if !more {
-				return false, nil
-			}
-			changed, ok := event.Object.(*v1alpha1.KickRequest)
-			if !ok {
-				*version = "" // The version has probably expired, so start over.
-				return false, nil
-			}
-			*version = changed.ResourceVersion
-			if done, err := handle(event.Type, changed); done || err != nil {
-				return done, err
-			}
-		}
-	}
-}
-
 // statusTable shows requests, one a line.
 type statusTable struct {
-	out        tabWriter
+	tabWriter
 	everywhere bool
 	wide       bool
 	headed     bool
 }
 
 type tabWriter interface {
-	Write([]byte) (int, error)
+	io.Writer
 	Flush() error
-}
-
-func newStatusTable(out io.Writer, everywhere, wide bool) *statusTable {
-	return &statusTable{out: printers.GetNewTabWriter(out), everywhere: everywhere, wide: wide}
 }
 
 func (t *statusTable) row(namespace string, cells ...string) {
 	if t.everywhere {
 		cells = append([]string{namespace}, cells...)
 	}
-	fmt.Fprintln(t.out, strings.Join(cells, "\t")) //nolint:errcheck // flush returns it
+	fmt.Fprintln(t, strings.Join(cells, "\t")) //nolint:errcheck // Flush returns it
 }
 
 // add a request, with the instant at which its gate opens if that is known.
@@ -246,10 +172,9 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, opening string, now time.Time
 		}
 		t.row("NAMESPACE", head...)
 	}
-	target, status := r.Spec.TargetRef, &r.Status
-	ready := status.Ready()
+	status, ready := &r.Status, r.Status.Ready()
 	cells := []string{
-		shown(target.Kind, target.Name), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), cmp.Or(ready.Reason, "-"),
+		targetOf(r), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), cmp.Or(ready.Reason, "-"),
 		"-", "-", causes(status),
 	}
 	if opening != "" {
@@ -264,8 +189,6 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, opening string, now time.Time
 	}
 	t.row(r.Namespace, cells...)
 }
-
-func (t *statusTable) flush() error { return t.out.Flush() }
 
 // withHolder adds to the column UNTIL what the reader cannot find among the policies of the namespace: a canary or a cluster policy.
 func withHolder(until string, held *v1alpha1.Gate) string {

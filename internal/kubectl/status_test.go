@@ -12,14 +12,12 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
-	"k8s.io/cli-runtime/pkg/genericiooptions"
-	testingclock "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/servertime"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // A watch of one workload hides the others and shows the end of its request.
@@ -37,7 +35,7 @@ func TestWatchingOneWorkloadShowsNoOther(t *testing.T) {
 	changes.Modify(in("web", v1alpha1.PhaseSucceeded))
 	changes.Stop() // What was sent is still received.
 	end := errors.New("that was all")
-	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme()).Build(), interceptor.Funcs{
+	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), interceptor.Funcs{
 		Watch: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
 			if len(changes.ResultChan()) == 0 {
 				return nil, end
@@ -46,11 +44,8 @@ func TestWatchingOneWorkloadShowsNoOther(t *testing.T) {
 		},
 	})
 	var out bytes.Buffer
-	s := &session{
-		connection: &connection{streams: genericiooptions.IOStreams{Out: &out, ErrOut: &bytes.Buffer{}}},
-		client:     cluster, clock: servertime.New(testingclock.NewFakePassiveClock(time.Unix(0, 0))), namespace: "shop",
-	}
-	if err := s.status(t.Context(), statusOptions{watch: true, as: formatText}, []string{"deployment/web"}); !errors.Is(err, end) {
+	s := sessionOn(cluster, time.Unix(0, 0), &out, &bytes.Buffer{})
+	if err := showStatus(t.Context(), s, statusOptions{watch: true, as: formatText}, []string{"deployment/web"}); !errors.Is(err, end) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(out.String(), "deployment/web") || strings.Contains(out.String(), "deployment/api") {
@@ -69,7 +64,7 @@ func TestWatchingDoesNotShowWhatIsGoneAsWaiting(t *testing.T) {
 	changes.Delete(gone)
 	changes.Stop() // What was sent is still received.
 	end := errors.New("that was all")
-	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme()).Build(), interceptor.Funcs{
+	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), interceptor.Funcs{
 		Watch: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
 			if len(changes.ResultChan()) == 0 {
 				return nil, end
@@ -78,11 +73,8 @@ func TestWatchingDoesNotShowWhatIsGoneAsWaiting(t *testing.T) {
 		},
 	})
 	var out, remarks bytes.Buffer
-	s := &session{
-		connection: &connection{streams: genericiooptions.IOStreams{Out: &out, ErrOut: &remarks}},
-		client:     cluster, clock: servertime.New(testingclock.NewFakePassiveClock(time.Unix(0, 0))), namespace: "shop",
-	}
-	if err := s.status(t.Context(), statusOptions{watch: true, as: formatText}, nil); !errors.Is(err, end) {
+	s := sessionOn(cluster, time.Unix(0, 0), &out, &remarks)
+	if err := showStatus(t.Context(), s, statusOptions{watch: true, as: formatText}, nil); !errors.Is(err, end) {
 		t.Fatal(err)
 	}
 	if strings.Contains(out.String(), "WaitingForGate") || !strings.Contains(remarks.String(), "deployment/web") {
@@ -112,12 +104,8 @@ func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out, remarks bytes.Buffer
-			s := &session{
-				connection: &connection{streams: genericiooptions.IOStreams{Out: &out, ErrOut: &remarks}},
-				client:     fake.NewClientBuilder().WithScheme(scheme()).WithObjects(waiting, failed).Build(),
-				clock:      servertime.New(testingclock.NewFakePassiveClock(time.Unix(0, 0))), namespace: "shop",
-			}
-			if err := s.status(t.Context(), tc.options, tc.arguments); err != nil {
+			s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(waiting, failed).Build(), time.Unix(0, 0), &out, &remarks)
+			if err := showStatus(t.Context(), s, tc.options, tc.arguments); err != nil {
 				t.Fatal(err)
 			}
 			if remarks.String() != tc.want {
@@ -146,7 +134,7 @@ func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 		})
 	}
 	questions := 0
-	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme()).WithObjects(objects...).Build(), interceptor.Funcs{
+	cluster := interceptor.NewClient(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 			questions++
 			return c.Get(ctx, key, object, options...)
@@ -157,11 +145,8 @@ func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 		},
 	})
 	var out bytes.Buffer
-	s := &session{
-		connection: &connection{streams: genericiooptions.IOStreams{Out: &out, ErrOut: &out}},
-		client:     cluster, clock: servertime.New(testingclock.NewFakePassiveClock(time.Unix(10, 0))), namespace: "shop",
-	}
-	if err := s.status(t.Context(), statusOptions{as: formatText}, nil); err != nil {
+	s := sessionOn(cluster, time.Unix(10, 0), &out, &out)
+	if err := showStatus(t.Context(), s, statusOptions{as: formatText}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if told := strings.Count(out.String(), "1970-01-01T00:01:00Z (in 50s)"); told != many || questions > 10 {

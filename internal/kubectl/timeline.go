@@ -14,11 +14,11 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/timeline"
 )
 
-func newTimeline(c *connection) *cobra.Command {
+func newTimeline(p *plugin) *cobra.Command {
 	var (
-		options statusOptions
-		since   time.Duration
-		as      format
+		everywhere bool
+		since      time.Duration
+		as         format
 	)
 	cmd := &cobra.Command{
 		Use:   "timeline [KIND/NAME]",
@@ -28,35 +28,32 @@ func newTimeline(c *connection) *cobra.Command {
 			"which cover about the last hour.",
 		Example: "  kubectl kick timeline deployment/web\n  kubectl kick timeline -A --since 2h -o html > kick.html",
 		Args:    cobra.MaximumNArgs(2),
-		RunE: c.withSession(func(ctx context.Context, s *session, arguments []string) error {
-			options.ended = true
-			made, err := s.timeline(ctx, options, arguments, since)
+		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
+			made, err := readTimeline(ctx, s, everywhere, arguments, since)
 			if err != nil {
 				return err
 			}
-			return write(c.streams.Out, as, made, made.WriteText)
+			return write(p.Out, as, made, made.WriteText)
 		}),
 	}
-	cmd.Flags().BoolVarP(&options.everywhere, "all-namespaces", "A", false, "Look at all namespaces")
+	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Look at all namespaces")
 	durationFlag(cmd, &since, "since", 0, "How far to look back, such as 2h or 7d (default: a day, or as far as the requests remember)")
 	formatFlag(cmd, &as, formatText, formatSVG, formatHTML, formatJSON, formatYAML)
 	return cmd
 }
 
-func (s *session) timeline(
-	ctx context.Context, options statusOptions, arguments []string, since time.Duration,
-) (timeline.Timeline, error) {
-	wanted, err := s.wanted(options, arguments)
+func readTimeline(ctx context.Context, s *session, everywhere bool, arguments []string, since time.Duration) (timeline.Timeline, error) {
+	wanted, err := requestFilter(arguments, true)
 	if err != nil {
 		return timeline.Timeline{}, err
 	}
-	list, err := s.requests(ctx, options.everywhere)
+	list, err := s.Requests(ctx, everywhere)
 	if err != nil {
 		return timeline.Timeline{}, err
 	}
 	requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
 	var events eventsv1.EventList
-	err = s.client.List(ctx, &events, s.in(options.everywhere))
+	err = s.Client.List(ctx, &events, s.In(everywhere))
 	if apierrors.IsForbidden(err) {
 		s.remark("Not seen: events, which you may not list; the timeline uses requests only.")
 		err = nil
@@ -64,9 +61,9 @@ func (s *session) timeline(
 	if err != nil {
 		return timeline.Timeline{}, fmt.Errorf("list the events: %w", err)
 	}
-	from := s.now().Add(-since)
+	from := s.Now().Add(-since)
 	if since == 0 {
-		from = timeline.Reach(requests, s.now().Add(-24*time.Hour))
+		from = timeline.Reach(requests, s.Now().Add(-24*time.Hour))
 	}
-	return timeline.Of(requests, events.Items, from, s.now()), nil
+	return timeline.Of(requests, events.Items, from, s.Now()), nil
 }

@@ -51,13 +51,13 @@ Flags:
 {{end}}Use "kubectl kick options" for the flags that all commands take, such as -n and --context.
 `
 
-func newOptions(c *connection) *cobra.Command {
+func newOptions(p *plugin) *cobra.Command {
 	return &cobra.Command{
 		Use:   "options",
 		Short: "List the flags that all commands take",
 		Args:  cobra.NoArgs,
 		Run: func(cmd *cobra.Command, _ []string) {
-			c.say("All commands take these flags:\n\n%s", strings.TrimRight(cmd.InheritedFlags().FlagUsages(), "\n"))
+			p.say("All commands take these flags:\n\n%s", strings.TrimRight(cmd.InheritedFlags().FlagUsages(), "\n"))
 		},
 	}
 }

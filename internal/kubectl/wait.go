@@ -16,16 +16,18 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
-	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
-func newWait(c *connection) *cobra.Command {
+func newWait(p *plugin) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "wait KIND/NAME",
@@ -36,10 +38,10 @@ func newWait(c *connection) *cobra.Command {
 		Example: "  kubectl create secret generic db --from-env-file=db.env --dry-run=client -o yaml | kubectl apply -f -\n" +
 			"  kubectl kick wait deployment/web --timeout 10m",
 		Args: cobra.RangeArgs(1, 2),
-		RunE: c.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
+		RunE: p.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
 			ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(timeout, 0))
 			defer cancel()
-			return s.waitFor(ctx, key)
+			return waitFor(ctx, s, key)
 		}),
 	}
 	durationFlag(cmd, &timeout, "timeout", 0, "How long to wait; 0 for as long as it takes")
@@ -49,24 +51,24 @@ func newWait(c *connection) *cobra.Command {
 // pollInterval is the time between two checks of the workload.
 const pollInterval = time.Second
 
-func (s *session) waitFor(ctx context.Context, key workload.Key) error {
-	w, err := s.newWaiter(ctx, key)
+func waitFor(ctx context.Context, s *session, key workload.Key) error {
+	w, err := newWaiter(ctx, s, key)
 	if err != nil {
 		return err
 	}
 	last := ""
 	for {
-		seen, err := w.look(ctx)
+		seen, err := w.check(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return gaveUp(key, last)
 		case err != nil:
 			return err
 		case seen.over && len(w.reborn) > 0:
-			s.say("%s: no Pod is older than the changes, but %s", shown(key.Kind, key.Name), request.Caveat(w.reborn))
+			s.say("%s: no Pod is older than the changes, but %s", shown(key), request.Caveat(w.reborn))
 			return nil
 		case seen.over:
-			s.say("%s: the Pods carry every change made before %s", shown(key.Kind, key.Name), w.began.UTC().Format(time.RFC3339))
+			s.say("%s: the Pods carry every change made before %s", shown(key), w.began.UTC().Format(time.RFC3339))
 			return nil
 		case seen.line != last:
 			s.say("%s", seen.line)
@@ -82,17 +84,18 @@ func (s *session) waitFor(ctx context.Context, key workload.Key) error {
 
 func gaveUp(key workload.Key, last string) error {
 	if last == "" {
-		return fmt.Errorf("gave up waiting for %s before anything was known", shown(key.Kind, key.Name))
+		return fmt.Errorf("gave up waiting for %s before anything was known", shown(key))
 	}
-	return fmt.Errorf("gave up waiting for %s, which goes on; last seen: %s", shown(key.Kind, key.Name), last)
+	return fmt.Errorf("gave up waiting for %s, which goes on; last seen: %s", shown(key), last)
 }
 
 // waiter waits for the changes that were made before it was created.
 type waiter struct {
-	*inspector
-	key   workload.Key
-	uid   types.UID
-	began time.Time
+	cluster   *connection.Cluster
+	inspector *inspect.Inspector
+	key       workload.Key
+	uid       types.UID
+	began     time.Time
 	// written holds the versions of the sources at the first answer, which came at writtenAt.
 	written   map[deps.Source]string
 	writtenAt time.Time
@@ -107,36 +110,36 @@ type waiter struct {
 }
 
 // checkWatched fails if no KICK watches the namespace, because the wait would never end.
-func (s *session) checkWatched(ctx context.Context, namespace string) error {
-	switch installed, err := s.installation(ctx); {
+func checkWatched(ctx context.Context, cluster *connection.Cluster, namespace string) error {
+	switch installed, err := cluster.Manager(ctx); {
 	case apierrors.IsForbidden(err):
 		return nil // KICK's answer about the sources will show it.
 	case err != nil:
 		return err
 	case installed == nil:
-		return fmt.Errorf("no KICK is in namespace %s; if it is elsewhere, say so with --kick-namespace", s.kickNamespace)
-	case !installed.watches(namespace):
-		return notWatched(namespace)
+		return fmt.Errorf("no KICK is in namespace %s; if it is elsewhere, say so with --kick-namespace", cluster.KickNamespace)
+	case !installed.Watches(namespace):
+		return installation.NotWatched(namespace)
 	default:
 		return nil
 	}
 }
 
-func (s *session) newWaiter(ctx context.Context, key workload.Key) (*waiter, error) {
-	if err := s.checkWatched(ctx, key.Namespace); err != nil {
+func newWaiter(ctx context.Context, s *session, key workload.Key) (*waiter, error) {
+	if err := checkWatched(ctx, s.Cluster, key.Namespace); err != nil {
 		return nil, err
 	}
-	inspector, err := s.inspect(ctx, key.Namespace)
+	inspector, err := inspect.New(ctx, s.Cluster, key.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	w := &waiter{inspector: inspector, key: key, began: s.now(), returned: map[deps.Source]*observation.Return{}}
-	target, err := s.workload(ctx, key)
+	w := &waiter{cluster: s.Cluster, inspector: inspector, key: key, began: s.Now(), returned: map[deps.Source]*observation.Return{}}
+	target, err := s.Workload(ctx, key)
 	if err != nil {
 		return nil, err
 	}
 	w.uid = target.UID()
-	present, err := w.request(ctx, target)
+	present, err := s.Request(ctx, target)
 	if present != nil {
 		w.manual = present.Spec.Manual
 	}
@@ -144,59 +147,54 @@ func (s *session) newWaiter(ctx context.Context, key workload.Key) (*waiter, err
 	return w, err
 }
 
-// seen is the result of one check: whether the wait is over, and the line to print.
-type seen struct {
+// checkResult says whether the wait is over, and holds the line to print.
+type checkResult struct {
 	over bool
 	line string
 }
 
-// look checks the workload once.
-func (w *waiter) look(ctx context.Context) (seen, error) {
-	w.notes = nil
-	if w.records != nil {
-		records, err := ledger.Read(ctx, w.client, w.kickNamespace, w.key.Namespace)
-		if err != nil {
-			return seen{}, err
-		}
-		w.records = records
+// check reads the workload once.
+func (w *waiter) check(ctx context.Context) (checkResult, error) {
+	if err := w.inspector.ReloadLedger(ctx); err != nil {
+		return checkResult{}, err
 	}
-	target, err := w.workload(ctx, w.key)
+	target, err := w.cluster.Workload(ctx, w.key)
 	if err != nil {
-		return seen{}, err
+		return checkResult{}, err
 	}
 	if target.UID() != w.uid {
-		return seen{}, fmt.Errorf("%s was deleted and recreated during the wait", shown(w.key.Kind, w.key.Name))
+		return checkResult{}, fmt.Errorf("%s was deleted and recreated during the wait", shown(w.key))
 	}
-	look, err := w.lookAt(ctx, target)
+	input, err := w.inspector.Gather(ctx, target)
 	if err != nil {
-		return seen{}, err
+		return checkResult{}, err
 	}
-	gathered := look.gathered
+	gathered := input.Facts
 	if !gathered.Scope.Managed() {
-		return seen{}, fmt.Errorf("%s is not managed: no policy selects it in namespace %s, so KICK brings no change to its Pods",
-			shown(w.key.Kind, w.key.Name), w.key.Namespace)
+		return checkResult{}, fmt.Errorf("%s is not managed: no policy selects it in namespace %s, so KICK brings no change to its Pods",
+			shown(w.key), w.key.Namespace)
 	}
 	if !gathered.Evidence.PodsRead || !gathered.Evidence.RevisionRead {
-		return seen{}, fmt.Errorf("cannot check whether Pods carry the changes: %s", strings.Join(append(w.notes, look.notes...), "; "))
+		return checkResult{}, fmt.Errorf("cannot check whether Pods carry the changes: %s", strings.Join(input.Unseen, "; "))
 	}
 	if missing, err := w.learnChanges(ctx, target); missing != "" || err != nil {
-		return seen{line: missing}, err
+		return checkResult{line: missing}, err
 	}
-	if w.followManual(look); w.redirected {
-		return seen{line: "KICK has yet to take up the redirected restart"}, nil
+	if w.followManual(target, input); w.redirected {
+		return checkResult{line: "KICK has yet to take up the redirected restart"}, nil
 	}
-	if w.records == nil {
-		look.gathered.Changes = w.changes
+	if !w.inspector.HasLedger() {
+		input.Facts.Changes = w.changes
 	}
-	return w.judge(look)
+	return w.judge(input)
 }
 
 // followManual picks up a redirected restart once it is in the request, and drops a withdrawn restart.
-func (w *waiter) followManual(look *look) {
-	if w.redirected || look.gathered.Manual == nil {
-		w.manual = look.gathered.Manual
+func (w *waiter) followManual(target *workload.Workload, input explain.Input) {
+	if w.redirected || input.Facts.Manual == nil {
+		w.manual = input.Facts.Manual
 	}
-	w.redirected = w.redirected && redirecting(look.target, look.request)
+	w.redirected = w.redirected && redirecting(target, input.Request)
 }
 
 // learnChanges sets the awaited changes once KICK has read the awaited versions. Until then it says what is missing.
@@ -204,16 +202,16 @@ func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload) (m
 	if w.changes != nil {
 		return "", nil
 	}
-	readings, runs, err := w.readings(ctx, target)
-	if errors.Is(err, errNoAnswer) {
-		w.writtenAt = w.now() // KICK reads nothing meanwhile.
+	readings, runs, err := w.inspector.Readings(ctx, target)
+	if errors.Is(err, inspect.ErrNoAnswer) {
+		w.writtenAt = w.cluster.Now() // KICK reads nothing meanwhile.
 		return err.Error(), nil
 	}
 	if err != nil {
 		return "", err
 	}
 	if w.written == nil {
-		w.written, w.writtenAt = map[deps.Source]string{}, w.now()
+		w.written, w.writtenAt = map[deps.Source]string{}, w.cluster.Now()
 		for _, reading := range readings {
 			w.written[reading.Source] = reading.Written
 		}
@@ -236,9 +234,6 @@ func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload) (m
 	return "", nil
 }
 
-// assumeReadAfter is the time after which a running KICK is assumed to have read a write.
-const assumeReadAfter = 15 * time.Second
-
 // reached reports whether KICK has read the awaited version of a source or a later one. KICK records a change of content at once.
 // It does not record a change of labels or annotations, so the record may keep an older version for good.
 func (w *waiter) reached(reading facts.Reading, runs bool) bool {
@@ -246,38 +241,39 @@ func (w *waiter) reached(reading facts.Reading, runs bool) bool {
 	if order, err := resourceversion.CompareResourceVersion(reading.Read, version); !awaited || err == nil && order >= 0 {
 		return true
 	}
-	return reading.Read != "" && runs && w.now().After(w.writtenAt.Add(assumeReadAfter))
+	return reading.Read != "" && runs && w.cluster.Now().After(w.writtenAt.Add(inspect.AssumeReadAfter))
 }
 
 // judge checks whether the Pods carry the awaited changes. It ignores later changes.
-func (w *waiter) judge(look *look) (seen, error) {
+func (w *waiter) judge(input explain.Input) (checkResult, error) {
 	var status v1alpha1.KickRequestStatus
-	if look.request != nil {
-		status = look.request.Status
+	if input.Request != nil {
+		status = input.Request.Status
 	}
-	waitedFor := look.gathered
+	waitedFor := input.Facts
 	waitedFor.Changes, waitedFor.Debuts, waitedFor.Returned, waitedFor.Manual = w.changes, w.debuts, w.returned, w.manual
-	judged := request.Explain(status, waitedFor, w.settings(), w.now())
+	judged := request.Explain(status, waitedFor, input.Settings, w.cluster.Now())
 	maps.DeleteFunc(judged.Open, func(open deps.Source, _ time.Time) bool { // A later manual restart may have replaced the awaited one.
-		return open.Kind == v1alpha1.Manual && look.request != nil && covered(look.request, w.manual)
+		return open.Kind == v1alpha1.Manual && input.Request != nil && covered(input.Request, w.manual)
 	})
-	switch replaced := look.gathered.Evidence.Rollout.Complete && !judged.Stale; {
+	switch replaced := input.Facts.Evidence.Rollout.Complete && !judged.Stale; {
 	case replaced && judged.Awaited:
-		return seen{line: fmt.Sprintf("old Pods that are still shutting down: %d", len(judged.Leaving))}, nil
+		return checkResult{line: fmt.Sprintf("old Pods that are still shutting down: %d", len(judged.Leaving))}, nil
 	case replaced:
-		return seen{over: true}, nil
-	case look.request != nil && status.Phase == v1alpha1.PhaseFailed && len(judged.Open) == 0:
-		return seen{}, fmt.Errorf("the restart of %s failed: %s", shown(w.key.Kind, w.key.Name), progress(look.request))
-	case look.request != nil && !status.Phase.Terminal():
-		return seen{line: progress(look.request)}, nil
+		return checkResult{over: true}, nil
+	case input.Request != nil && status.Phase == v1alpha1.PhaseFailed && len(judged.Open) == 0:
+		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", shown(w.key), progress(input.Request))
+	case input.Request != nil && !status.Phase.Terminal():
+		return checkResult{line: progress(input.Request)}, nil
 	default:
-		return seen{line: nextStep(look)}, nil
+		return checkResult{line: nextStep(input)}, nil
 	}
 }
 
 // nextStep describes what KICK does next for a workload without an open request.
-func nextStep(look *look) string {
-	decision := explain.Of(look.input()).Decision
+func nextStep(input explain.Input) string {
+	input.Blind, input.Guessed = false, false // The waiter has learnt about the sources from KICK.
+	decision := explain.Of(input).Decision
 	if decision.Phase == "" {
 		return decision.Message
 	}

@@ -3,6 +3,7 @@ package kubectl
 import (
 	"bytes"
 	"context"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -24,6 +25,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
 // waitOn checks the Deployment web, which reads eight Secrets, three times and returns the output.
@@ -41,16 +44,22 @@ func waitOn(t *testing.T, objects ...client.Object) (string, error) {
 	web.Spec.Template.Spec.Containers = []corev1.Container{app}
 	objects = append(objects, web, &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}})
 	var out bytes.Buffer
-	s := &session{
-		connection: &connection{streams: genericiooptions.IOStreams{Out: &out, ErrOut: &out}, kickNamespace: "kick-system"},
-		config:     &rest.Config{Host: "https://127.0.0.1:1"},
-		client:     fake.NewClientBuilder().WithScheme(scheme()).WithObjects(objects...).Build(),
-		clock:      servertime.New(testingclock.NewFakePassiveClock(time.Unix(0, 0))), namespace: "shop",
-	}
+	s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), time.Unix(0, 0), &out, &out)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*pollInterval/2)
 	defer cancel()
-	err := s.waitFor(ctx, workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"})
+	err := waitFor(ctx, s, workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"})
 	return out.String(), err
+}
+
+// sessionOn is a session in the namespace shop, with a clock that stands still.
+func sessionOn(cluster client.WithWatch, now time.Time, out, remarks io.Writer) *session {
+	return &session{
+		Cluster: &connection.Cluster{
+			Config: &rest.Config{Host: "https://127.0.0.1:1"}, Client: cluster, Clock: servertime.New(testingclock.NewFakePassiveClock(now)),
+			Namespace: "shop", KickNamespace: "kick-system",
+		},
+		console: console{genericiooptions.IOStreams{Out: out, ErrOut: remarks}},
+	}
 }
 
 // manager is the Deployment of KICK.
@@ -86,17 +95,16 @@ func TestWaitFailsWithoutKICK(t *testing.T) {
 func TestWaitFailsIfALaterManualRestartFails(t *testing.T) {
 	asked := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	w := &waiter{
-		inspector: &inspector{session: &session{clock: servertime.New(testingclock.NewFakePassiveClock(asked.Add(time.Hour)))}},
-		manual:    &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(asked), RequestedBy: "alice"},
+		cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(asked.Add(time.Hour)))},
+		manual:  &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(asked), RequestedBy: "alice"},
 	}
-	target, _ := workload.Of(&appsv1.Deployment{})
 	managed := request.Facts{Scope: policy.Scope{Policies: []policy.Policy{{Name: "all"}}}}
 	failed := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 		Phase: v1alpha1.PhaseFailed, CurrentRollout: &v1alpha1.Rollout{Covers: []v1alpha1.SourceChange{
 			{Kind: v1alpha1.Manual, Name: "bob", ChangedAt: metav1.NewMicroTime(asked.Add(time.Minute))},
 		}},
 	}}
-	if seen, err := w.judge(&look{inspector: w.inspector, target: target, request: failed, gathered: managed}); err == nil {
+	if seen, err := w.judge(explain.Input{Request: failed, Facts: managed}); err == nil {
 		t.Errorf("it waits on: %+v", seen)
 	}
 }
@@ -106,10 +114,9 @@ func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
 	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 	db := deps.Source{Kind: v1alpha1.Secret, Name: "db"}
 	w := &waiter{
-		inspector: &inspector{session: &session{clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(10 * time.Second)))}},
-		changes:   freshness.Changes{db: noon},
+		cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(10 * time.Second)))},
+		changes: freshness.Changes{db: noon},
 	}
-	target, _ := workload.Of(&appsv1.Deployment{})
 	old := freshness.Pod{
 		Name: "web-1-a", LeavesSince: noon.Add(5 * time.Second), ArrivedAt: noon.Add(-time.Hour),
 		Fetches: []deps.Reference{{Source: db, Readers: []deps.Reader{{Container: "app"}}}},
@@ -122,7 +129,7 @@ func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
 				Rollout: rollout.State{Complete: true}, RevisionRead: true, PodsRead: true, Pods: []freshness.Pod{old},
 			},
 		}
-		seen, err := w.judge(&look{inspector: w.inspector, target: target, gathered: facts})
+		seen, err := w.judge(explain.Input{Facts: facts})
 		if err != nil || seen.over != over || !over && !strings.Contains(seen.line, "shutting down: 1") {
 			t.Errorf("to be gone by %s: %+v, %v", leavesBy, seen, err)
 		}

@@ -15,14 +15,14 @@ import (
 )
 
 // withdraw takes back the restarts by hand that have not begun.
-func (s *session) withdraw(ctx context.Context, chosen selection) error {
-	targets, failures := s.selected(ctx, chosen)
-	deadline := s.now().Add(answerPatience)
+func withdraw(ctx context.Context, s *session, chosen selection) error {
+	targets, failures := chosen.read(ctx, s.Cluster)
+	deadline := s.Now().Add(answerPatience)
 	for _, target := range targets {
-		name := shown(target.Key.Kind, target.Key.Name)
+		name := shown(target.Key)
 		var before, after *v1alpha1.KickRequest
 		err := retry.RetryOnConflict(retry.DefaultBackoff, func() (err error) {
-			before, after, err = s.removeManual(ctx, target)
+			before, after, err = removeManual(ctx, s, target)
 			return err
 		})
 		switch {
@@ -32,7 +32,7 @@ func (s *session) withdraw(ctx context.Context, chosen selection) error {
 			s.say("%s: no restart by hand waits", name)
 		default:
 			rest := ""
-			if left := s.answered(ctx, after, deadline); concerns(left, after.Generation) && !left.Status.Phase.Terminal() {
+			if left := answered(ctx, s.Cluster, after, deadline); concerns(left, after.Generation) && !left.Status.Phase.Terminal() {
 				rest = "; the request stays open because of " + causes(&left.Status)
 			}
 			s.say("%s: withdrew the restart that %s asked for%s", name, before.Spec.Manual.RequestedBy, rest)
@@ -43,8 +43,8 @@ func (s *session) withdraw(ctx context.Context, chosen selection) error {
 
 // removeManual returns the request before and after the removal, or nil if no restart by hand waits. The write fails if KICK decides
 // on the restart meanwhile.
-func (s *session) removeManual(ctx context.Context, target *workload.Workload) (before, after *v1alpha1.KickRequest, err error) {
-	before, err = (&inspector{session: s}).request(ctx, target)
+func removeManual(ctx context.Context, s *session, target *workload.Workload) (before, after *v1alpha1.KickRequest, err error) {
+	before, err = s.Request(ctx, target)
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -55,7 +55,7 @@ func (s *session) removeManual(ctx context.Context, target *workload.Workload) (
 	case request.ManualWaits(before):
 		after = before.DeepCopy()
 		after.Spec.Manual = nil
-		return before, after, s.client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
+		return before, after, s.Client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
 	case before.Status.Phase == v1alpha1.PhaseExecuting && before.Status.CurrentRollout != nil && before.Status.CurrentRollout.Manual:
 		return nil, nil, errors.New("it has begun; `kubectl rollout undo` takes a rollout back")
 	default:

@@ -3,17 +3,19 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/discovery"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/internal/kubectl/installation"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -37,8 +39,8 @@ type Finding struct {
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// Patient is an installation, with the means to examine it.
-type Patient struct {
+// Input names an installation, and holds the means to examine it.
+type Input struct {
 	// Client needs the types of Kubernetes, KICK and cert-manager in its scheme.
 	Client    client.Client
 	Discovery discovery.DiscoveryInterface
@@ -47,67 +49,81 @@ type Patient struct {
 	// Version of the plugin.
 	Version string
 	Now     func() time.Time
+}
 
-	// manager is found by the first check; nil if there is none.
-	manager *appsv1.Deployment
-	// arguments of the manager.
-	arguments map[string]string
-	findings  []Finding
-	check     string
+// examination is what the checks share. Each check is a function that adds findings to it.
+type examination struct {
+	Input
+	// manager is set by checkManager, and stays nil if there is none.
+	manager  *installation.Manager
+	findings []Finding
+	check    string
 }
 
 // Examine makes all checks, in an order in which the cause of a trouble comes before its effects.
-func (p *Patient) Examine(ctx context.Context) []Finding {
+func Examine(ctx context.Context, in Input) []Finding {
+	e := &examination{Input: in}
 	for _, check := range []struct {
 		name string
-		look func(context.Context)
+		run  func(context.Context, *examination)
 	}{
-		{"API server", p.server},
-		{"CRDs", p.crds},
-		{"Manager", p.deployment},
-		{"Leader", p.leader},
-		{"Rights", p.rights},
-		{"Webhooks", p.webhooks},
-		{"Certificate", p.certificate},
-		{"Ledger", p.ledger},
-		{"GitOps", p.gitOps},
-		{"Policies", p.policies},
-		{"Requests", p.requests},
-		{"Notifications", p.notifications},
+		{"API server", checkServer},
+		{"CRDs", checkCRDs},
+		{"Manager", checkManager},
+		{"Leader", checkLeader},
+		{"Rights", checkRights},
+		{"Webhooks", checkWebhooks},
+		{"Certificate", checkCertificate},
+		{"Ledger", checkLedger},
+		{"GitOps", checkGitOps},
+		{"Policies", checkPolicies},
+		{"Requests", checkRequests},
+		{"Notifications", checkNotifications},
 	} {
-		p.check = check.name
-		check.look(ctx)
+		e.check = check.name
+		check.run(ctx, e)
 	}
-	return p.findings
+	return e.findings
 }
 
-func (p *Patient) found(status Status, remedy, format string, args ...any) {
-	p.findings = append(p.findings, Finding{Check: p.check, Status: status, Remedy: remedy, Detail: fmt.Sprintf(format, args...)})
+func (e *examination) found(status Status, remedy, format string, args ...any) {
+	e.findings = append(e.findings, Finding{Check: e.check, Status: status, Remedy: remedy, Detail: fmt.Sprintf(format, args...)})
 }
 
-func (p *Patient) ok(format string, args ...any) { p.found(OK, "", format, args...) }
+func (e *examination) ok(format string, args ...any) { e.found(OK, "", format, args...) }
 
 // failed records a check that could not run. A missing right or a missing CRD counts as not seen; the CRDs have their own check.
-func (p *Patient) failed(err error, what string) {
-	if meta.IsNoMatchError(err) {
-		p.found(Unseen, crdRemedy, "%s: the API server does not serve that kind", what)
-		return
+func (e *examination) failed(err error, what string) {
+	switch {
+	case meta.IsNoMatchError(err):
+		e.found(Unseen, crdRemedy, "%s: the API server does not serve that kind", what)
+	case apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err):
+		e.found(Unseen, "run the doctor as an administrator to have this checked", "%s: you may not look", what)
+	default:
+		e.found(Problem, "find out why the API server answers so, and run the doctor again", "%s: %v", what, err)
 	}
-	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
-		p.found(Unseen, "run the doctor as an administrator to have this checked", "%s: you may not look", what)
-		return
-	}
-	p.found(Problem, "find out why the API server answers so, and run the doctor again", "%s: %v", what, err)
 }
 
-// Sick reports whether any finding is a problem.
-func Sick(findings []Finding) bool {
-	for _, finding := range findings {
-		if finding.Status == Problem {
-			return true
-		}
+// nameLabel holds the chart's name, or nameOverride.
+const nameLabel = "app.kubernetes.io/name"
+
+// pods selects the Pods of KICK.
+func (e *examination) pods() string {
+	name := "kick"
+	if e.manager != nil {
+		name = cmp.Or(e.manager.Deployment.Spec.Template.Labels[nameLabel], name)
 	}
-	return false
+	return nameLabel + "=" + name
+}
+
+// watches reports whether KICK reads the policies of a namespace. It reads its own namespace too, to mark policies there as stalled.
+func (e *examination) watches(namespace string) bool {
+	return namespace == e.Namespace || e.manager.Watches(namespace)
+}
+
+// HasProblem reports whether any finding is a problem.
+func HasProblem(findings []Finding) bool {
+	return slices.ContainsFunc(findings, func(f Finding) bool { return f.Status == Problem })
 }
 
 var marks = map[Status]string{OK: "ok", Warning: "WARNING", Problem: "PROBLEM", Unseen: "not seen"}

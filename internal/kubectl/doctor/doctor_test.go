@@ -45,8 +45,8 @@ var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
 
 const home = "kick-system"
 
-// hospital is a fake cluster. Each case breaks one part of a healthy cluster.
-type hospital struct {
+// fakeCluster is a fake cluster. Each case breaks one part of a healthy cluster.
+type fakeCluster struct {
 	objects   []client.Object
 	version   string
 	resources []*metav1.APIResourceList
@@ -80,7 +80,7 @@ func named[T client.Object](object T, namespace, name string) T {
 	return object
 }
 
-func healthy(t *testing.T) *hospital {
+func healthy(t *testing.T) *fakeCluster {
 	t.Helper()
 	replicas := int32(2)
 	manager := named(&appsv1.Deployment{}, home, "kick")
@@ -110,7 +110,7 @@ func healthy(t *testing.T) *hospital {
 	certificate := named(&certmanagerv1.Certificate{}, home, "kick-webhook")
 	certificate.Status.NotAfter = &metav1.Time{Time: noon.AddDate(0, 0, 56)}
 	certificate.Status.Conditions = []certmanagerv1.CertificateCondition{{Type: certmanagerv1.CertificateConditionReady, Status: "True"}}
-	return &hospital{
+	return &fakeCluster{
 		objects: []client.Object{
 			manager, lease, registration, mutating, certificate, ledger, named(&corev1.Secret{}, home, "kick-fingerprint-key"),
 			named(&v1alpha1.KickPolicy{}, "shop", "web"),
@@ -125,7 +125,7 @@ func healthy(t *testing.T) *hospital {
 }
 
 // get finds an object to break.
-func get[T client.Object](h *hospital) T {
+func get[T client.Object](h *fakeCluster) T {
 	for _, object := range h.objects {
 		if found, ok := object.(T); ok {
 			return found
@@ -134,11 +134,11 @@ func get[T client.Object](h *hospital) T {
 	panic("no such object")
 }
 
-func lose[T client.Object](h *hospital) {
+func lose[T client.Object](h *fakeCluster) {
 	h.objects = slices.DeleteFunc(h.objects, func(object client.Object) bool { _, ok := object.(T); return ok })
 }
 
-func (h *hospital) patient(t *testing.T) *doctor.Patient {
+func (h *fakeCluster) input(t *testing.T) doctor.Input {
 	t.Helper()
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, certmanagerv1.AddToScheme, v1alpha1.AddToScheme} {
@@ -151,10 +151,10 @@ func (h *hospital) patient(t *testing.T) *doctor.Patient {
 	})
 	discovery := &fakediscovery.FakeDiscovery{Fake: &clienttesting.Fake{Resources: h.resources},
 		FakedServerVersion: &version.Info{GitVersion: h.version}}
-	return &doctor.Patient{Client: c, Discovery: discovery, Namespace: home, Version: "v1.2.3", Now: func() time.Time { return noon }}
+	return doctor.Input{Client: c, Discovery: discovery, Namespace: home, Version: "v1.2.3", Now: func() time.Time { return noon }}
 }
 
-func (h *hospital) create(_ context.Context, _ client.WithWatch, object client.Object, _ ...client.CreateOption) error {
+func (h *fakeCluster) create(_ context.Context, _ client.WithWatch, object client.Object, _ ...client.CreateOption) error {
 	switch o := object.(type) {
 	case *authorizationv1.SubjectAccessReview:
 		a := o.Spec.ResourceAttributes
@@ -165,14 +165,14 @@ func (h *hospital) create(_ context.Context, _ client.WithWatch, object client.O
 	}
 }
 
-func (h *hospital) forbidden(kind string) error {
+func (h *fakeCluster) forbidden(kind string) error {
 	if !h.hidden[kind] {
 		return nil
 	}
 	return apierrors.NewForbidden(schema.GroupResource{Resource: kind}, "", errors.New("not for you"))
 }
 
-func (h *hospital) get(
+func (h *fakeCluster) get(
 	ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption,
 ) error {
 	if err := h.forbidden(kindOf(object)); err != nil {
@@ -198,7 +198,7 @@ func (h *hospital) get(
 	return apierrors.NewNotFound(schema.GroupResource{}, key.Name)
 }
 
-func (h *hospital) list(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
+func (h *fakeCluster) list(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
 	if err := h.forbidden(kindOf(list)); err != nil {
 		return err
 	}
@@ -229,98 +229,98 @@ func kindOf(object runtime.Object) string {
 }
 
 var cases = map[string]struct {
-	breaks func(*testing.T, *hospital)
+	breaks func(*testing.T, *fakeCluster)
 	sick   bool
 	// says lists phrases that the text must contain, including the remedy.
 	says []string
 }{
-	"healthy":       {func(*testing.T, *hospital) {}, false, []string{"0 problems", "kick-7d4b leads"}},
-	"an old server": {func(_ *testing.T, h *hospital) { h.version = "v1.29.4" }, true, []string{"older than 1.30", "upgrade the cluster"}},
-	"no CRDs":       {func(_ *testing.T, h *hospital) { h.resources = nil }, true, []string{"does not serve kickrequests", "install the CRDs"}},
-	"another schema": {func(_ *testing.T, h *hospital) {
+	"healthy":       {func(*testing.T, *fakeCluster) {}, false, []string{"0 problems", "kick-7d4b leads"}},
+	"an old server": {func(_ *testing.T, h *fakeCluster) { h.version = "v1.29.4" }, true, []string{"older than 1.30", "upgrade the cluster"}},
+	"no CRDs":       {func(_ *testing.T, h *fakeCluster) { h.resources = nil }, true, []string{"does not serve kickrequests", "install the CRDs"}},
+	"another schema": {func(_ *testing.T, h *fakeCluster) {
 		h.crd = func(crd *unstructured.Unstructured) {
 			versions, _, _ := unstructured.NestedSlice(crd.Object, "spec", "versions")
 			versions[0].(map[string]any)["schema"] = map[string]any{}
 			_ = unstructured.SetNestedSlice(crd.Object, versions, "spec", "versions")
 		}
 	}, false, []string{"another schema", "helm upgrade brings the CRDs along"}},
-	"no manager": {func(_ *testing.T, h *hospital) { lose[*appsv1.Deployment](h) }, true, []string{"there is no KICK", "helm install kick"}},
-	"elsewhere":  {func(_ *testing.T, h *hospital) { get[*appsv1.Deployment](h).Namespace = "tools" }, true, []string{"one in namespace tools", "--kick-namespace"}},
-	"no replica": {func(_ *testing.T, h *hospital) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 0 }, true, []string{"0 of 2 replicas", "describe pods"}},
-	"another name": {func(_ *testing.T, h *hospital) {
+	"no manager": {func(_ *testing.T, h *fakeCluster) { lose[*appsv1.Deployment](h) }, true, []string{"there is no KICK", "helm install kick"}},
+	"elsewhere":  {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Namespace = "tools" }, true, []string{"one in namespace tools", "--kick-namespace"}},
+	"no replica": {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 0 }, true, []string{"0 of 2 replicas", "describe pods"}},
+	"another name": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Labels = map[string]string{"app.kubernetes.io/name": "restarter"} // by nameOverride
 		get[*appsv1.Deployment](h).Status.ReadyReplicas = 0
 		lose[*coordinationv1.Lease](h)
 	}, true, []string{"describe pods -l app.kubernetes.io/name=restarter", "logs -l app.kubernetes.io/name=restarter"}},
-	"one replica": {func(_ *testing.T, h *hospital) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 1 }, false, []string{"1 of 2 replicas"}},
-	"no leader":   {func(_ *testing.T, h *hospital) { lose[*coordinationv1.Lease](h) }, true, []string{"no replica has ever led", "logs"}},
-	"a leader gone": {func(_ *testing.T, h *hospital) {
+	"one replica": {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 1 }, false, []string{"1 of 2 replicas"}},
+	"no leader":   {func(_ *testing.T, h *fakeCluster) { lose[*coordinationv1.Lease](h) }, true, []string{"no replica has ever led", "logs"}},
+	"a leader gone": {func(_ *testing.T, h *fakeCluster) {
 		get[*coordinationv1.Lease](h).Spec.RenewTime = &metav1.MicroTime{Time: noon.Add(-time.Minute)}
 	}, true, []string{"no replica leads", "1m0s ago"}},
-	"a handover": {func(_ *testing.T, h *hospital) {
+	"a handover": {func(_ *testing.T, h *fakeCluster) {
 		get[*coordinationv1.Lease](h).Spec.HolderIdentity = new("")
 	}, false, []string{"has just stepped down"}},
-	"a right lost": {func(_ *testing.T, h *hospital) { h.denied["patch deployments"] = true }, true, []string{"may not patch deployments.apps", "brings the roles back"}},
-	"no registration": {func(_ *testing.T, h *hospital) {
+	"a right lost": {func(_ *testing.T, h *fakeCluster) { h.denied["patch deployments"] = true }, true, []string{"may not patch deployments.apps", "brings the roles back"}},
+	"no registration": {func(_ *testing.T, h *fakeCluster) {
 		lose[*admissionregistrationv1.ValidatingWebhookConfiguration](h)
 		lose[*admissionregistrationv1.MutatingWebhookConfiguration](h)
 		h.answer = nil
 	}, true, []string{"guard.kick.dev is not registered", "asks no webhook", "brings the registration back"}},
-	"no answer": {func(_ *testing.T, h *hospital) {
+	"no answer": {func(_ *testing.T, h *fakeCluster) {
 		h.answer = errors.New(`failed calling webhook "kickpolicy.kick.dev": x509: certificate signed by unknown authority`)
 	}, true, []string{"does not get an answer", "trusts the certificate"}},
-	"no CA": {func(_ *testing.T, h *hospital) {
+	"no CA": {func(_ *testing.T, h *fakeCluster) {
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
 			get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i].ClientConfig.CABundle = nil
 		}
 	}, true, []string{"holds no CA", "cainjector"}},
-	"an expired CA": {func(t *testing.T, h *hospital) {
+	"an expired CA": {func(t *testing.T, h *fakeCluster) {
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
 			get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i].ClientConfig.CABundle = authority(t,
 				noon.AddDate(0, 0, -1))
 		}
 	}, true, []string{"expired on 2026-08-05", "renew it"}},
-	"a certificate near its end": {func(_ *testing.T, h *hospital) {
+	"a certificate near its end": {func(_ *testing.T, h *fakeCluster) {
 		get[*certmanagerv1.Certificate](h).Status.NotAfter.Time = noon.AddDate(0, 0, 4)
 	}, false, []string{"until 2026-08-10 only"}},
-	"a certificate not ready": {func(_ *testing.T, h *hospital) {
+	"a certificate not ready": {func(_ *testing.T, h *fakeCluster) {
 		ready := &get[*certmanagerv1.Certificate](h).Status.Conditions[0]
 		ready.Status, ready.Message = "False", "the Issuer is missing"
 	}, true, []string{"not ready: the Issuer is missing", "describe certificate kick-webhook"}},
-	"an own certificate": {func(_ *testing.T, h *hospital) { h.noCertManager = true }, false, []string{"one of your own"}},
-	"a guard that holds cert-manager": {func(_ *testing.T, h *hospital) {
+	"an own certificate": {func(_ *testing.T, h *fakeCluster) { h.noCertManager = true }, false, []string{"one of your own"}},
+	"a guard that holds cert-manager": {func(_ *testing.T, h *fakeCluster) {
 		fail := admissionregistrationv1.Fail
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
 			hook := &get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i]
 			hook.FailurePolicy, hook.NamespaceSelector = &fail, registration.NamespaceSelector(hook.Name, home)
 		}
 	}, false, []string{"in namespace cert-manager as well", "webhook.guard.excludedNamespaces"}},
-	"no webhooks": {func(_ *testing.T, h *hospital) {
+	"no webhooks": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--webhook=false"}
 	}, false, []string{"switched off", "webhook.enabled: true"}},
-	"a tool that is not there": {func(_ *testing.T, h *hospital) {
+	"a tool that is not there": {func(_ *testing.T, h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Spec.GitOps.Provider = v1alpha1.ProviderFlux
 	},
 		true, []string{"does not serve the kinds of Flux", "shop/web", "provider of the policy to None"}},
-	"neither tool": {func(_ *testing.T, h *hospital) {
+	"neither tool": {func(_ *testing.T, h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Spec.GitOps.Provider = v1alpha1.ProviderAuto
 	},
 		true, []string{"neither Argo CD nor Flux"}},
-	"a policy to mend": {func(_ *testing.T, h *hospital) {
+	"a policy to mend": {func(_ *testing.T, h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled,
 			Status: metav1.ConditionTrue, Reason: "ScheduleInvalid", Message: "bad cron"}}
 	}, true, []string{"shop/web, ScheduleInvalid: bad cron", "kubectl kick preview"}},
-	"a policy with oversights": {func(_ *testing.T, h *hospital) {
+	"a policy with oversights": {func(_ *testing.T, h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Status.Conditions = []metav1.Condition{
 			{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonNothingSelected, Message: "a typo"},
 			{Type: v1alpha1.ConditionSelectorsMatch, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonNothingSelected, Message: "a typo"},
 			{Type: v1alpha1.ConditionScheduleCurrent, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonWindowOver, Message: "an old freeze"},
 		}
 	}, false, []string{"shop/web, NothingSelected: a typo", "shop/web, WindowOver: an old freeze"}},
-	"a policy elsewhere": {func(_ *testing.T, h *hospital) {
+	"a policy elsewhere": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=bank"}
 	}, false, []string{"this KICK does not work in: 1, the first is shop/web", "watchNamespaces"}},
-	"a policy at home": {func(_ *testing.T, h *hospital) {
+	"a policy at home": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=shop"}
 		astray := named(&v1alpha1.KickPolicy{}, home, "web")
 		astray.Status.Conditions = []metav1.Condition{{
@@ -329,15 +329,15 @@ var cases = map[string]struct {
 		}}
 		h.objects = append(h.objects, astray)
 	}, true, []string{"kick-system/web, ReservedNamespace: move the policy"}},
-	"no policy": {func(_ *testing.T, h *hospital) { lose[*v1alpha1.KickPolicy](h) }, false, []string{"KICK does nothing"}},
-	"a request to help": {func(_ *testing.T, h *hospital) {
+	"no policy": {func(_ *testing.T, h *fakeCluster) { lose[*v1alpha1.KickPolicy](h) }, false, []string{"KICK does nothing"}},
+	"a request to help": {func(_ *testing.T, h *fakeCluster) {
 		request := named(&v1alpha1.KickRequest{}, "shop", "deployment-web")
 		request.Spec.TargetRef = v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}
 		request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue,
 			Reason: "MissingSource", Message: "no Secret tls"}}
 		h.objects = append(h.objects, request)
 	}, false, []string{"deployment/web in namespace shop, MissingSource", "kubectl kick explain deployment/web -n shop"}},
-	"little to see": {func(_ *testing.T, h *hospital) {
+	"little to see": {func(_ *testing.T, h *fakeCluster) {
 		h.hidden = map[string]bool{"deployments": true, "kickledgers": true, "webhooks": true, "secrets": true, "crds": true}
 	}, false, []string{"you may not look", "as an administrator"}},
 }
@@ -347,14 +347,14 @@ func TestTheDoctor(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := healthy(t)
 			tc.breaks(t, h)
-			findings := h.patient(t).Examine(t.Context())
+			findings := doctor.Examine(t.Context(), h.input(t))
 			var out strings.Builder
 			if err := doctor.WriteText(&out, findings); err != nil {
 				t.Fatal(err)
 			}
 			golden.Compare(t, strings.ReplaceAll(name, " ", "-"), out.String())
-			if doctor.Sick(findings) != tc.sick {
-				t.Errorf("sick: %v, want %v\n%s", doctor.Sick(findings), tc.sick, &out)
+			if doctor.HasProblem(findings) != tc.sick {
+				t.Errorf("sick: %v, want %v\n%s", doctor.HasProblem(findings), tc.sick, &out)
 			}
 			for _, text := range tc.says {
 				if !strings.Contains(out.String(), text) {

@@ -10,11 +10,11 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// notifications looks for notifications whose messages do not get through. It says nothing about a cluster that has none.
-func (p *Patient) notifications(ctx context.Context) {
+// checkNotifications looks for notifications whose messages do not get through. It says nothing about a cluster that has none.
+func checkNotifications(ctx context.Context, e *examination) {
 	var list v1alpha1.KickNotificationList
-	if err := p.Client.List(ctx, &list); err != nil && !meta.IsNoMatchError(err) {
-		p.failed(err, "the notifications of all namespaces")
+	if err := e.Client.List(ctx, &list); err != nil && !meta.IsNoMatchError(err) {
+		e.failed(err, "the notifications of all namespaces")
 		return
 	}
 	working := 0
@@ -24,20 +24,20 @@ func (p *Patient) notifications(ctx context.Context) {
 		test := fmt.Sprintf("kubectl kick test-notification %s -n %s", of.Name, of.Namespace)
 		ready := meta.FindStatusCondition(of.Status.Conditions, v1alpha1.ConditionReady)
 		switch {
-		case !p.watches(of.Namespace):
-			p.found(Warning, "add the namespace to the chart's watchNamespaces, unless another release works there",
+		case !e.watches(of.Namespace):
+			e.found(Warning, "add the namespace to the chart's watchNamespaces, unless another release works there",
 				"%s is in a namespace that this KICK does not work in", name)
 		case ready == nil || of.Status.ObservedGeneration != of.Generation:
-			p.found(Warning, test, "KICK has yet to read the present spec of %s", name)
+			e.found(Warning, test, "KICK has yet to read the present spec of %s", name)
 		case meta.IsStatusConditionTrue(of.Status.Conditions, v1alpha1.ConditionStalled):
-			p.found(Problem, "mend that, then run "+test, "%s, %s: %s", name, ready.Reason, ready.Message)
+			e.found(Problem, "mend that, then run "+test, "%s, %s: %s", name, ready.Reason, ready.Message)
 		case ready.Status != metav1.ConditionTrue:
-			p.found(Warning, "check the receiver, then run "+test, "%s, %s: %s", name, ready.Reason, ready.Message)
+			e.found(Warning, "check the receiver, then run "+test, "%s, %s: %s", name, ready.Reason, ready.Message)
 		default:
 			working++
 		}
 	}
 	if working > 0 {
-		p.ok("ready: %d of %d; kubectl kick test-notification sends a test message", working, len(list.Items))
+		e.ok("ready: %d of %d; kubectl kick test-notification sends a test message", working, len(list.Items))
 	}
 }

@@ -33,7 +33,7 @@ func TestTheDoctorNamesNotificationsThatDoNotGetThrough(t *testing.T) {
 	add("stalled", "False", "True", v1alpha1.ReasonSecretMissing, "the Secret hook does not exist")
 	h.objects = append(h.objects, named(&v1alpha1.KickNotification{}, "shop", "new"))
 
-	findings := slices.DeleteFunc(h.patient(t).Examine(t.Context()), func(f doctor.Finding) bool { return f.Check != "Notifications" })
+	findings := slices.DeleteFunc(doctor.Examine(t.Context(), h.input(t)), func(f doctor.Finding) bool { return f.Check != "Notifications" })
 	var out strings.Builder
 	if err := doctor.WriteText(&out, findings); err != nil {
 		t.Fatal(err)

@@ -26,9 +26,9 @@ func TestTheDoctorSaysWhatAClusterPolicyHolds(t *testing.T) {
 		}
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = tc.arguments
 		h.objects = append(h.objects, freeze)
-		findings := h.patient(t).Examine(t.Context())
+		findings := doctor.Examine(t.Context(), h.input(t))
 		said := slices.ContainsFunc(findings, func(f doctor.Finding) bool { return f.Detail == "ClusterKickPolicy/ice "+want })
-		if !said || doctor.Sick(findings) {
+		if !said || doctor.HasProblem(findings) {
 			t.Errorf("want no problem and %q, got %+v", want, findings)
 		}
 	}

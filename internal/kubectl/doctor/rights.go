@@ -71,21 +71,20 @@ func rightsOf(rule rbacv1.PolicyRule, own bool) []right {
 	return rights
 }
 
-// rights asks the API server whether KICK's service account has the needed rights.
-func (p *Patient) rights(ctx context.Context) {
-	if p.manager == nil {
-		p.found(Unseen, "", "without its Deployment the account of KICK is not known")
+// checkRights asks the API server whether KICK's service account has the needed rights.
+func checkRights(ctx context.Context, e *examination) {
+	if e.manager == nil {
+		e.found(Unseen, "", "without its Deployment the account of KICK is not known")
 		return
 	}
 	rights, err := needed()
 	if err != nil {
-		p.failed(err, "the rights KICK needs")
+		e.failed(err, "the rights KICK needs")
 		return
 	}
-	account := fmt.Sprintf("system:serviceaccount:%s:%s", p.Namespace, p.manager.Spec.Template.Spec.ServiceAccountName)
 	namespaces := []string{metav1.NamespaceAll}
-	if watched := p.arguments["watch-namespaces"]; watched != "" {
-		namespaces = strings.Split(watched, ",")
+	if watched := e.manager.Watched(); watched != nil {
+		namespaces = watched
 		clusterWide := []string{"clusterkickpolicies", "namespaces", "nodes"} // No Role can grant them.
 		rights = slices.DeleteFunc(rights, func(r right) bool { return slices.Contains(clusterWide, r.resource) })
 	}
@@ -93,12 +92,12 @@ func (p *Patient) rights(ctx context.Context) {
 	for _, r := range rights {
 		where := namespaces
 		if r.own {
-			where = []string{p.Namespace}
+			where = []string{e.Namespace}
 		}
 		for _, namespace := range where {
-			allowed, err := p.may(ctx, account, namespace, r)
+			allowed, err := e.may(ctx, namespace, r)
 			if err != nil {
-				p.failed(err, "the rights of "+account)
+				e.failed(err, "the rights of "+e.account())
 				return
 			}
 			if !allowed {
@@ -107,11 +106,11 @@ func (p *Patient) rights(ctx context.Context) {
 		}
 	}
 	if len(missing) > 0 {
-		p.found(Problem, "helm upgrade --install kick charts/kick, with the values of the installation, brings the roles back; "+
-			"see whether somebody removed a binding", "%s may not %s", account, strings.Join(missing, ", "))
+		e.found(Problem, "helm upgrade --install kick charts/kick, with the values of the installation, brings the roles back; "+
+			"see whether somebody removed a binding", "%s may not %s", e.account(), strings.Join(missing, ", "))
 		return
 	}
-	p.ok("%s has the %d rights it needs", account, len(rights))
+	e.ok("%s has the %d rights it needs", e.account(), len(rights))
 }
 
 func lacking(r right, namespace string) string {
@@ -121,15 +120,20 @@ func lacking(r right, namespace string) string {
 	return r.String() + " in " + namespace
 }
 
-func (p *Patient) may(ctx context.Context, account, namespace string, r right) (bool, error) {
+func (e *examination) may(ctx context.Context, namespace string, r right) (bool, error) {
 	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
-		User: account, Groups: []string{"system:serviceaccounts", "system:serviceaccounts:" + p.Namespace, "system:authenticated"},
+		User: e.account(), Groups: []string{"system:serviceaccounts", "system:serviceaccounts:" + e.Namespace, "system:authenticated"},
 		ResourceAttributes: &authorizationv1.ResourceAttributes{
 			Namespace: namespace, Group: r.group, Resource: r.resource, Subresource: r.subresource, Verb: r.verb, Name: r.name,
 		},
 	}}
-	if err := p.Client.Create(ctx, review); err != nil {
+	if err := e.Client.Create(ctx, review); err != nil {
 		return false, err
 	}
 	return review.Status.Allowed, nil
+}
+
+// account is the user name of KICK's service account.
+func (e *examination) account() string {
+	return fmt.Sprintf("system:serviceaccount:%s:%s", e.Namespace, e.manager.Deployment.Spec.Template.Spec.ServiceAccountName)
 }

@@ -1,4 +1,4 @@
-package kubectl
+package installation
 
 import (
 	"testing"
@@ -20,7 +20,7 @@ func TestThePluginReadsTheSameNamespacesAsTheManager(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			deployment := &appsv1.Deployment{}
 			deployment.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{tc.argument}}}
-			if got := installationOf(deployment).gitOps().ArgoCDNamespaces; len(got) != tc.want {
+			if got := managerOf(deployment).GitOps().ArgoCDNamespaces; len(got) != tc.want {
 				t.Errorf("it looks for control planes in %q, want %d", got, tc.want)
 			}
 		})

@@ -1,4 +1,4 @@
-package kubectl
+package inspect
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	testingclock "k8s.io/utils/clock/testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
@@ -25,16 +27,20 @@ func explained(t *testing.T, argument string, objects ...client.Object) explain.
 	t.Helper()
 	web := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "web"}}
 	web.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
-	s := &session{
-		connection: &connection{kickNamespace: "kick-system"}, config: &rest.Config{Host: "https://127.0.0.1:1"},
-		client: fake.NewClientBuilder().WithScheme(scheme()).WithObjects(append(objects, manager(argument), web)...).Build(),
-		clock:  servertime.New(testingclock.NewFakePassiveClock(epoch)), namespace: "shop",
-	}
-	inspector, err := s.inspect(t.Context(), "shop")
+	manager := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "kick-system", Name: "kick", Labels: map[string]string{"helm.sh/chart": "kick-0.1.0"},
+	}}
+	manager.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{argument}}}
+	inspector, err := New(t.Context(), &connection.Cluster{
+		Config: &rest.Config{Host: "https://127.0.0.1:1"}, KickNamespace: "kick-system",
+		Client: fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(append(objects, manager, web)...).Build(),
+		Clock:  servertime.New(testingclock.NewFakePassiveClock(epoch)),
+	}, "shop")
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := inspector.report(t.Context(), workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"})
+	target, _ := workload.Of(web)
+	report, err := inspector.Report(t.Context(), target)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package kubectl
+package inspect
 
 import (
 	"context"
@@ -14,55 +14,55 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // askOthers gathers the facts that depend on other workloads: limits and canaries.
-func (l *look) askOthers(ctx context.Context, g *facts.Gathering) error {
-	others, err := l.otherRequests(ctx)
+func (r *factReader) askOthers(ctx context.Context, g *facts.Gathering) error {
+	others, err := r.otherRequests(ctx)
 	if err != nil {
 		return err
 	}
 	usage := &gate.Usage{}
 	for key, other := range others {
-		if key != l.target.Key && request.Restarting(&other.Status) {
+		if key != r.target.Key && request.Restarting(&other.Status) {
 			usage.Add(claimOf(ctx, g, key))
 		}
 	}
-	overrides := l.request != nil && request.ManualWaits(l.request) && l.request.Spec.Manual.Override && !l.installed.unchecked()
-	claim := gate.ClaimOf(l.target.Key.Namespace, g.Facts.Scope, g.Facts.Budgets.Selecting, overrides)
-	g.Facts.Room = request.Room{Asked: true, Full: usage.Full(claim, l.installed.maxConcurrent())}
+	overrides := r.request != nil && request.ManualWaits(r.request) && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
+	claim := gate.ClaimOf(r.target.Key.Namespace, g.Facts.Scope, g.Facts.Budgets.Selecting, overrides)
+	g.Facts.Room = request.Room{Asked: true, Full: usage.Full(claim, r.installed.MaxConcurrent())}
 	if g.Facts.Scope.Canaries() == 0 {
 		return nil
 	}
 	err = g.AskPeers(ctx, func(_ context.Context, key workload.Key) (*v1alpha1.KickRequest, error) { return others[key], nil })
 	if apierrors.IsForbidden(err) {
-		l.note("the other consumers of the sources, among which are the canaries: %s", reasonOf(err))
+		r.note("the other consumers of the sources, among which are the canaries: %s", reasonOf(err))
 		g.Facts.Peers, err = &request.Peers{}, nil
 	}
 	return err
 }
 
 // otherRequests returns the requests that the user may see. A preview looks at many workloads, and lists them once.
-func (l *look) otherRequests(ctx context.Context) (map[workload.Key]*v1alpha1.KickRequest, error) {
-	if l.listed != nil {
-		return l.listed, nil
+func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alpha1.KickRequest, error) {
+	if r.listed != nil {
+		return r.listed, nil
 	}
 	var list v1alpha1.KickRequestList
-	err := l.client.List(ctx, &list)
+	err := r.cluster.Client.List(ctx, &list)
 	if apierrors.IsForbidden(err) {
-		l.note("restarts in other namespaces: you may not list kickrequests there, so only those in this one are counted")
-		err = l.client.List(ctx, &list, client.InNamespace(l.target.Key.Namespace))
+		r.note("restarts in other namespaces: you may not list kickrequests there, so only those in this one are counted")
+		err = r.cluster.Client.List(ctx, &list, client.InNamespace(r.target.Key.Namespace))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("count the restarts: %w", err)
 	}
 	requests := map[workload.Key]*v1alpha1.KickRequest{}
 	for i := range list.Items {
-		r := &list.Items[i]
-		requests[workload.Key{Namespace: r.Namespace, Kind: r.Spec.TargetRef.Kind, Name: r.Spec.TargetRef.Name}] = r
+		requests[connection.TargetOf(&list.Items[i])] = &list.Items[i]
 	}
-	if l.observe {
-		l.listed = requests
+	if r.previews() {
+		r.listed = requests
 	}
 	return requests, nil
 }

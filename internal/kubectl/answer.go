@@ -12,22 +12,24 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
 // answerPatience is how long a command waits for KICK's first decisions, and answerInterval how often it looks.
 const answerPatience, answerInterval = 10 * time.Second, 100 * time.Millisecond
 
 // answered returns a written request once KICK has decided on it. After the deadline it returns the request as last seen.
-func (s *session) answered(ctx context.Context, written *v1alpha1.KickRequest, deadline time.Time) *v1alpha1.KickRequest {
+func answered(ctx context.Context, cluster *connection.Cluster, written *v1alpha1.KickRequest, deadline time.Time) *v1alpha1.KickRequest {
 	last := written
 	//nolint:errcheck // The write has succeeded, and the caller says that the decision is unknown.
 	wait.PollUntilContextCancel(ctx, answerInterval, true, func(ctx context.Context) (bool, error) {
 		read := &v1alpha1.KickRequest{}
-		if err := s.client.Get(ctx, client.ObjectKeyFromObject(written), read); err != nil {
+		if err := cluster.Client.Get(ctx, client.ObjectKeyFromObject(written), read); err != nil {
 			return false, err
 		}
 		last = read
-		return concerns(read, written.Generation) && read.Status.Phase != v1alpha1.PhasePending || s.now().After(deadline), nil
+		return concerns(read, written.Generation) && read.Status.Phase != v1alpha1.PhasePending || cluster.Now().After(deadline), nil
 	})
 	return last
 }
@@ -39,13 +41,9 @@ type asked struct {
 	scope   policy.Scope
 }
 
-func (a asked) name() string {
-	return shown(a.request.Spec.TargetRef.Kind, a.request.Spec.TargetRef.Name)
-}
-
-// prospect says when the restart runs and what it waits for, given a later version of its request. It also reports whether an
+// whenItRuns says when the restart runs and what it waits for, given a later version of its request. It also reports whether an
 // override would shorten the wait.
-func (a asked) prospect(r *v1alpha1.KickRequest, now time.Time) (text string, overridable bool) {
+func (a asked) whenItRuns(r *v1alpha1.KickRequest, now time.Time) (text string, overridable bool) {
 	status, manual, ready := &r.Status, a.request.Spec.Manual, r.Status.Ready()
 	switch {
 	case !concerns(r, a.request.Generation):
@@ -100,10 +98,10 @@ func passable(phase v1alpha1.Phase, reason string) bool {
 }
 
 // overrideHint names the flag and the role that pass closed windows. The chart gives roles and Deployment the same prefix.
-func overrideHint(installed *installation) string {
+func overrideHint(installed *installation.Manager) string {
 	role := "KICK's override role (kick-override by default)"
 	if installed != nil {
-		role = "the role " + installed.deployment.Name + "-override"
+		role = "the role " + installed.Deployment.Name + "-override"
 	}
 	return "--override passes closed windows, GitOps checks, budgets and canaries, and takes " + role +
 		". --withdraw takes a restart back."

@@ -1,4 +1,4 @@
-package kubectl
+package inspect
 
 import (
 	"context"
@@ -12,39 +12,40 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
 
-// errNoAnswer means that KICK was asked and may answer later.
-var errNoAnswer = errors.New("KICK does not answer")
+// ErrNoAnswer means that KICK was asked and may answer later.
+var ErrNoAnswer = errors.New("KICK does not answer")
 
-// readings says how far KICK has read the sources of a workload, and whether KICK runs. It asks KICK if the user may not look.
-func (i *inspector) readings(ctx context.Context, target *workload.Workload) (readings []facts.Reading, runs bool, err error) {
-	if i.records != nil && i.installed != nil {
-		scopes := i.scopes(i.installed)
-		scopes.Records = i.records
+// Readings says how far KICK has read the sources of a workload, and whether KICK runs. It asks KICK if the user may not look.
+func (i *Inspector) Readings(ctx context.Context, target *workload.Workload) (readings []facts.Reading, runs bool, err error) {
+	if i.ledger != nil && i.installed != nil {
+		scopes := Scopes(i.cluster, i.installed)
+		scopes.Records = i.ledger
 		if readings, err = scopes.Readings(ctx, target); !apierrors.IsForbidden(err) {
-			return readings, i.installed.runs(), err
+			return readings, i.installed.Runs(), err
 		}
 	}
-	readings, err = i.askForReadings(ctx, target)
+	readings, err = askForReadings(ctx, i.cluster.Client, target)
 	return readings, err == nil, err
 }
 
 // askForReadings asks KICK's webhook, in a dry run of the workload's request.
-func (s *session) askForReadings(ctx context.Context, target *workload.Workload) (readings []facts.Reading, err error) {
-	question := requestFor(target)
+func askForReadings(ctx context.Context, writer client.Writer, target *workload.Workload) (readings []facts.Reading, err error) {
+	question := connection.NewRequest(target)
 	question.Annotations = map[string]string{registration.SourcesAnnotation: ""}
 	text, err := json.Marshal(question)
 	if err != nil {
 		return nil, fmt.Errorf("encode the question about the sources: %w", err)
 	}
-	err = s.client.Patch(ctx, question, client.RawPatch(types.ApplyPatchType, text),
+	err = writer.Patch(ctx, question, client.RawPatch(types.ApplyPatchType, text),
 		client.DryRunAll, client.FieldOwner("kubectl-kick"), client.ForceOwnership)
 	answer := question.Annotations[registration.SourcesAnnotation]
 	switch {
 	case apierrors.IsInternalError(err):
-		return nil, fmt.Errorf("%w: %w", errNoAnswer, err)
+		return nil, fmt.Errorf("%w: %w", ErrNoAnswer, err)
 	case err != nil:
 		return nil, fmt.Errorf("ask KICK about the sources, which takes its restart role: %w", err)
 	case answer == "":

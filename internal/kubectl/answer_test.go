@@ -43,7 +43,7 @@ func TestRestartSaysWhenItRuns(t *testing.T) {
 				Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: tc.reason, Message: "why"}},
 			}
 		}
-		if got, overridable := a.prospect(answer, now); got != tc.want || overridable != tc.overridable {
+		if got, overridable := a.whenItRuns(answer, now); got != tc.want || overridable != tc.overridable {
 			t.Errorf("%s %s: %q, overridable %t", tc.phase, tc.reason, got, overridable)
 		}
 	}

@@ -1,4 +1,4 @@
-package kubectl
+package inspect
 
 import (
 	"context"
@@ -13,21 +13,35 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/budget"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
-// scopes reads policies and what they select, as the installed KICK does.
-func (s *session) scopes(installed *installation) *facts.Scopes {
+// Scopes reads policies and what they select, as the installed KICK does.
+func Scopes(c *connection.Cluster, installed *installation.Manager) *facts.Scopes {
 	return &facts.Scopes{
-		Cache: &policyReader{Reader: s.client}, Workloads: s.workloads(), Sources: &source.Reader{Cache: s.client, Live: s.client},
-		Budgets: budget.Reader{Client: s.client}, Reserved: s.kickNamespace, Watched: installed.watched(),
+		Cache: &policyReader{Reader: c.Client}, Workloads: c.Workloads(), Sources: &source.Reader{Cache: c.Client, Live: c.Client},
+		Budgets: budget.Reader{Client: c.Client}, Reserved: c.KickNamespace, Watched: installed.Watched(),
 	}
+}
+
+// Assume makes the inspector work as if a policy were stored, and as if KICK had then read the sources for the first time.
+func (i *Inspector) Assume(p v1alpha1.Policy) { i.policies.assumed = p }
+
+func (i *Inspector) previews() bool { return i.policies.assumed != nil }
+
+// Scopes reads policies and what they select, including an assumed policy.
+func (i *Inspector) Scopes() *facts.Scopes {
+	scopes := Scopes(i.cluster, i.installed)
+	scopes.Cache = i.policies
+	return scopes
 }
 
 // policyReader serves the policies that the user may see. The user may lack all rights outside one namespace.
 type policyReader struct {
 	client.Reader
-	// tried is a policy to serve as if it were stored, nil for none.
-	tried v1alpha1.Policy
+	// assumed is a policy to serve as if it were stored, nil for none.
+	assumed v1alpha1.Policy
 	// unseen says what was left out, empty for nothing.
 	unseen string
 }
@@ -48,14 +62,14 @@ func (r *policyReader) List(ctx context.Context, list client.ObjectList, options
 	err := r.Reader.List(ctx, list, options...)
 	switch list := list.(type) {
 	case *v1alpha1.KickPolicyList:
-		if tried, is := r.tried.(*v1alpha1.KickPolicy); is {
-			list.Items = slices.DeleteFunc(list.Items, func(p v1alpha1.KickPolicy) bool { return p.Name == tried.Name })
-			list.Items = append(list.Items, *tried)
+		if assumed, is := r.assumed.(*v1alpha1.KickPolicy); is {
+			list.Items = slices.DeleteFunc(list.Items, func(p v1alpha1.KickPolicy) bool { return p.Name == assumed.Name })
+			list.Items = append(list.Items, *assumed)
 		}
 	case *v1alpha1.ClusterKickPolicyList:
-		if tried, is := r.tried.(*v1alpha1.ClusterKickPolicy); is {
-			list.Items = slices.DeleteFunc(list.Items, func(p v1alpha1.ClusterKickPolicy) bool { return p.Name == tried.Name })
-			list.Items = append(list.Items, *tried)
+		if assumed, is := r.assumed.(*v1alpha1.ClusterKickPolicy); is {
+			list.Items = slices.DeleteFunc(list.Items, func(p v1alpha1.ClusterKickPolicy) bool { return p.Name == assumed.Name })
+			list.Items = append(list.Items, *assumed)
 		}
 		if apierrors.IsForbidden(err) {
 			r.unseen, err = "ClusterKickPolicies: you may not list them, so KICK may know more policies than are shown", nil

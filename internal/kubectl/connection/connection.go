@@ -1,0 +1,109 @@
+// Package connection reaches the API server with the user's permissions, and holds the reads that several commands need. It
+// prints nothing.
+package connection
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	authenticationv1 "k8s.io/api/authentication/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/servertime"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
+)
+
+// Cluster is an open connection.
+type Cluster struct {
+	Config *rest.Config
+	Client client.WithWatch
+	Clock  *servertime.Clock
+	// Namespace comes from -n or from the kubeconfig context.
+	Namespace string
+	// KickNamespace is where KICK is installed. Open leaves it empty, because the search costs requests.
+	KickNamespace string
+}
+
+// Scheme holds the types of Kubernetes, cert-manager and KICK.
+func Scheme() *runtime.Scheme {
+	scheme := runtime.NewScheme()
+	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
+	utilruntime.Must(certmanagerv1.AddToScheme(scheme))
+	utilruntime.Must(v1alpha1.AddToScheme(scheme))
+	return scheme
+}
+
+// Open connects as kubectl's flags say. The version goes into the user agent.
+func Open(flags *genericclioptions.ConfigFlags, version string) (*Cluster, error) {
+	namespace, _, err := flags.ToRawKubeConfigLoader().Namespace()
+	if err != nil {
+		return nil, fmt.Errorf("find out the namespace: %w", err)
+	}
+	config, err := flags.ToRESTConfig()
+	if err != nil {
+		return nil, fmt.Errorf("find the API server: %w", err)
+	}
+	c := &Cluster{Config: config, Namespace: namespace, Clock: servertime.New(clock.RealClock{})}
+	config.UserAgent = "kubectl-kick/" + version
+	config.QPS, config.Burst = 50, 100
+	config.WarningHandler = rest.NoWarnings{}
+	config.Wrap(c.Clock.Wrap)
+	if c.Client, err = client.NewWithWatch(config, client.Options{Scheme: Scheme()}); err != nil {
+		return nil, fmt.Errorf("connect to the API server: %w", err)
+	}
+	return c, nil
+}
+
+// Now is the current time on the API server's clock.
+func (c *Cluster) Now() time.Time { return c.Clock.Now() }
+
+// In confines a list to the user's namespace, unless everywhere is true.
+func (c *Cluster) In(everywhere bool) client.InNamespace {
+	if everywhere {
+		return metav1.NamespaceAll
+	}
+	return client.InNamespace(c.Namespace)
+}
+
+// Workloads reads workloads from the API server.
+func (c *Cluster) Workloads() *workload.Client {
+	return &workload.Client{Cache: c.Client, Live: c.Client, Unindexed: true}
+}
+
+// Workload reads a workload that has to exist.
+func (c *Cluster) Workload(ctx context.Context, key workload.Key) (*workload.Workload, error) {
+	target, err := c.Workloads().Read(ctx, key)
+	if err == nil && target == nil {
+		err = fmt.Errorf("%s is not in namespace %s", key.ID(), key.Namespace)
+	}
+	return target, err
+}
+
+// Manager reads the installed manager, nil if there is none.
+func (c *Cluster) Manager(ctx context.Context) (*installation.Manager, error) {
+	manager, err := installation.Find(ctx, c.Client, c.KickNamespace)
+	if err != nil {
+		return nil, fmt.Errorf("look for KICK in namespace %s: %w", c.KickNamespace, err)
+	}
+	return manager, nil
+}
+
+// User asks the API server for the caller's user name.
+func (c *Cluster) User(ctx context.Context) (string, error) {
+	review := &authenticationv1.SelfSubjectReview{}
+	if err := c.Client.Create(ctx, review); err != nil {
+		return "", fmt.Errorf("ask the API server who you are: %w", err)
+	}
+	return review.Status.UserInfo.Username, nil
+}

@@ -1,0 +1,96 @@
+package connection
+
+import (
+	"context"
+	"fmt"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/request"
+)
+
+// RequestType is the kind and version of a request, which a typed client leaves empty.
+var RequestType = metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickRequest"}
+
+// NewRequest returns a new request of a workload.
+func NewRequest(target *workload.Workload) *v1alpha1.KickRequest {
+	return &v1alpha1.KickRequest{
+		TypeMeta:   RequestType,
+		ObjectMeta: metav1.ObjectMeta{Namespace: target.Key.Namespace, Name: request.Name(target.Key.Kind, target.Key.Name)},
+		Spec:       v1alpha1.KickRequestSpec{TargetRef: target.TargetRef()},
+	}
+}
+
+// TargetOf names the workload of a request.
+func TargetOf(r *v1alpha1.KickRequest) workload.Key {
+	return workload.Key{Namespace: r.Namespace, Kind: r.Spec.TargetRef.Kind, Name: r.Spec.TargetRef.Name}
+}
+
+// Request returns the request of a workload, nil if there is none. It ignores the request of an earlier workload with the same name.
+func (c *Cluster) Request(ctx context.Context, target *workload.Workload) (*v1alpha1.KickRequest, error) {
+	present := &v1alpha1.KickRequest{}
+	switch err := c.Client.Get(ctx, client.ObjectKeyFromObject(NewRequest(target)), present); {
+	case apierrors.IsNotFound(err) || err == nil && present.Spec.TargetRef.UID != target.UID():
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("get the request of %s: %w", target.Key, err)
+	default:
+		return present, nil
+	}
+}
+
+// Requests lists the requests of the user's namespace, or of all.
+func (c *Cluster) Requests(ctx context.Context, everywhere bool) (*v1alpha1.KickRequestList, error) {
+	list := &v1alpha1.KickRequestList{}
+	if err := c.Client.List(ctx, list, c.In(everywhere)); err != nil {
+		return nil, fmt.Errorf("list the requests: %w", err)
+	}
+	return list, nil
+}
+
+// Handler takes a change of a request, and returns true to end the watch.
+type Handler func(watch.EventType, *v1alpha1.KickRequest) (bool, error)
+
+// Follow passes changes of requests to the handler until it returns true or the context ends.
+func (c *Cluster) Follow(ctx context.Context, everywhere bool, version string, handle Handler) error {
+	for {
+		changes, err := c.Client.Watch(ctx, &v1alpha1.KickRequestList{}, c.In(everywhere),
+			&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: version}})
+		if err != nil {
+			return fmt.Errorf("watch the requests: %w", err)
+		}
+		done, err := pump(ctx, changes, &version, handle)
+		if done || err != nil || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+// pump forwards the events of one watch. The API server closes every watch after a while.
+func pump(ctx context.Context, changes watch.Interface, version *string, handle Handler) (bool, error) {
+	defer changes.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return true, nil
+		case event, more := <-changes.ResultChan():
+			if !more {
+				return false, nil
+			}
+			changed, ok := event.Object.(*v1alpha1.KickRequest)
+			if !ok {
+				*version = "" // The version has probably expired, so start over.
+				return false, nil
+			}
+			*version = changed.ResourceVersion
+			if done, err := handle(event.Type, changed); done || err != nil {
+				return done, err
+			}
+		}
+	}
+}

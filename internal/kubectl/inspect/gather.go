@@ -1,0 +1,148 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+)
+
+// Gather reads all facts of a workload, including the ones that only explain the decision. Unseen in the result leaves out the
+// inspector's own list.
+func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (explain.Input, error) {
+	present, err := i.cluster.Request(ctx, target)
+	if err != nil {
+		return explain.Input{}, err
+	}
+	known := &records{Inspector: i, request: present, written: map[deps.Source]*metav1.PartialObjectMetadata{}}
+	sources := &standings{records: known, bySource: map[deps.Source]explain.SourceState{}}
+	scopes := i.Scopes()
+	scopes.Records, scopes.Unseen = known, sources.unseen
+	if err := sources.read(ctx, scopes, target); err != nil {
+		return explain.Input{}, err
+	}
+	r := &factReader{Inspector: i, target: target, request: present}
+	gathered, err := r.read(ctx, scopes)
+	if err != nil {
+		return explain.Input{}, err
+	}
+	blind := r.noteMissingLedger(gathered, known.fromRequest)
+	return explain.Input{
+		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
+		Settings: Settings(i.installed), Request: present, Facts: gathered, References: target.References(),
+		Standings: sources.bySource, Unseen: r.notes, Blind: blind, Guessed: sources.guessed,
+	}, nil
+}
+
+// factReader asks the controllers' gatherer for the facts of one workload, and notes each forbidden read.
+type factReader struct {
+	*Inspector
+	target  *workload.Workload
+	request *v1alpha1.KickRequest
+	notes   []string
+}
+
+func (r *factReader) note(format string, args ...any) {
+	r.notes = append(r.notes, fmt.Sprintf(format, args...))
+}
+
+func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (request.Facts, error) {
+	gatherer := &facts.Gatherer{Scopes: scopes, Owners: r.owners, Now: r.cluster.Now}
+	g := gatherer.Begin(r.target)
+	if r.request != nil {
+		g.Facts.RequestGeneration, g.Facts.Manual = r.request.Generation, r.request.Spec.Manual
+		g.Facts.Denied = r.denied()
+	}
+	if err := cmp.Or(g.Refresh(ctx), g.AskBudgets(ctx)); err != nil {
+		return request.Facts{}, err
+	}
+	g.Facts.Live, g.Facts.Writes = true, r.target.Writes()
+	g.Facts.Unobserved = g.Facts.Unobserved && r.HasLedger() // Only the ledger shows whether a source is unobserved.
+	r.askOwners(ctx, g)
+	needs := []request.Need{request.NeedRevision, request.NeedPods, request.NeedBudgetPods}
+	if !g.Facts.Evidence.Rollout.Complete {
+		needs = append(needs, request.NeedObstacle, request.NeedStragglers)
+	}
+	for _, need := range needs {
+		err := g.Supply(ctx, need)
+		switch {
+		case apierrors.IsForbidden(err):
+			r.note("what runs under the workload: %s", reasonOf(err))
+		case err != nil:
+			return request.Facts{}, err
+		}
+	}
+	if g.Facts.Budgets.Forbidden {
+		r.note("PodDisruptionBudgets: you may not list them")
+	}
+	if r.policies.unseen != "" {
+		r.note("%s", r.policies.unseen)
+	}
+	err := r.askOthers(ctx, g)
+	return g.Facts, err
+}
+
+// denied is the API server's refusal of the stamp, as the request shows it.
+func (r *factReader) denied() request.Denial {
+	ready := r.request.Status.Ready()
+	if ready.Reason != v1alpha1.ReasonRestartDenied || r.request.Status.CurrentRollout == nil {
+		return request.Denial{}
+	}
+	return request.Denial{Stamp: r.request.Status.CurrentRollout.Stamp, Message: ready.Message, Until: r.cluster.Now().Add(time.Minute)}
+}
+
+// askOwners reads the GitOps objects if a policy names a provider.
+func (r *factReader) askOwners(ctx context.Context, g *facts.Gathering) {
+	providers := g.Facts.Scope.Providers()
+	if len(providers) == 0 {
+		return
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	go r.owners.Start(ctx) //nolint:errcheck // It returns none.
+	g.AskOwners(ctx)
+	for provider, availability := range map[v1alpha1.GitOpsProvider]gitops.Availability{
+		v1alpha1.ProviderArgoCD: g.Facts.Owners.ArgoCD.Availability, v1alpha1.ProviderFlux: g.Facts.Owners.Flux.Availability,
+	} {
+		for _, asked := range providers {
+			if (asked == provider || asked == v1alpha1.ProviderAuto) && availability.Presence == gitops.Unreadable {
+				r.note("the objects of %s: %s; so the links of the gate that ask it are shown closed, and may be open to KICK",
+					provider, cmp.Or(availability.Message, "they could not be listed"))
+			}
+		}
+	}
+}
+
+// noteMissingLedger notes how an unreadable ledger limits the report. It returns true if no change time is known.
+func (r *factReader) noteMissingLedger(gathered request.Facts, fromRequest int) (blind bool) {
+	switch {
+	case r.HasLedger() || r.previews() || !gathered.Scope.Managed():
+	case fromRequest > 0:
+		r.note("without the ledger, the change times come from the request of the workload")
+	case len(r.target.References()) > 0:
+		r.note("without the ledger, the change times are unknown and the Pods cannot be judged")
+		return true
+	}
+	return false
+}
+
+// reasonOf returns the API server's own message, without the wrapping errors.
+func reasonOf(err error) string {
+	var status apierrors.APIStatus
+	if errors.As(err, &status) {
+		return status.Status().Message
+	}
+	return err.Error()
+}

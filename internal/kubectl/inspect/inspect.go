@@ -1,0 +1,116 @@
+// Package inspect gathers the facts of a workload as the controllers do, but from the API server and with the user's permissions.
+// It notes each read that is forbidden. It stores nothing and prints nothing.
+package inspect
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/rest"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/cluster/owner"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
+)
+
+// Settings returns the settings of the controllers. The TTL affects no decision before a request ends.
+func Settings(installed *installation.Manager) request.Settings {
+	return request.Settings{TTL: request.DefaultTTL, OverrideUnchecked: installed.WithoutWebhooks()}
+}
+
+// Inspector gathers the facts of the workloads of one namespace.
+type Inspector struct {
+	cluster   *connection.Cluster
+	namespace string
+	installed *installation.Manager
+	// ledger is nil if the user may not read it.
+	ledger   *ledger.Snapshot
+	owners   *owner.Reader
+	policies *policyReader
+	// listed holds the requests of all workloads during a preview.
+	listed map[workload.Key]*v1alpha1.KickRequest
+	// Unseen lists what the user may not read of the installation.
+	Unseen []string
+}
+
+// New reads the installation and the ledger of a namespace.
+func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*Inspector, error) {
+	i := &Inspector{cluster: cluster, namespace: namespace, policies: &policyReader{Reader: cluster.Client}}
+	installed, err := cluster.Manager(ctx)
+	switch {
+	case apierrors.IsForbidden(err):
+		i.note("the settings of KICK: you may not read Deployments in namespace %s, so the defaults are assumed", cluster.KickNamespace)
+	case err != nil:
+		return nil, err
+	case installed == nil:
+		i.note("KICK itself: no Deployment of it is in namespace %s; if it is elsewhere, say so with --kick-namespace",
+			cluster.KickNamespace)
+	case !installed.Watches(namespace):
+		i.note("%v", installation.NotWatched(namespace))
+	}
+	i.installed = installed
+	i.ledger, err = ledger.Read(ctx, cluster.Client, cluster.KickNamespace, namespace)
+	switch {
+	case apierrors.IsForbidden(err):
+		i.note("the ledger, which knows when sources changed: you may not list kickledgers in namespace %s", cluster.KickNamespace)
+	case err != nil:
+		return nil, err
+	}
+	i.owners, err = ownerReader(cluster.Config, installed.GitOps())
+	return i, err
+}
+
+// HasLedger reports whether the user may read the ledger.
+func (i *Inspector) HasLedger() bool { return i.ledger != nil }
+
+// ReloadLedger reads the ledger again, if the user may read it.
+func (i *Inspector) ReloadLedger(ctx context.Context) (err error) {
+	if i.HasLedger() {
+		i.ledger, err = ledger.Read(ctx, i.cluster.Client, i.cluster.KickNamespace, i.namespace)
+	}
+	return err
+}
+
+// Report gathers everything about a workload and explains what KICK decides.
+func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (explain.Report, error) {
+	input, err := i.Gather(ctx, target)
+	if err != nil {
+		return explain.Report{}, err
+	}
+	input.Unseen = slices.Concat(i.Unseen, input.Unseen)
+	report := explain.Of(input)
+	if !i.installed.Watches(target.Key.Namespace) {
+		report.Decision = explain.Decision{Action: explain.ActionNothing, Message: "KICK does not work in this namespace"}
+	}
+	return report, nil
+}
+
+func (i *Inspector) note(format string, args ...any) {
+	i.Unseen = append(i.Unseen, fmt.Sprintf(format, args...))
+}
+
+// ownerReader returns a reader of GitOps objects. The caller starts it if a policy names a provider.
+func ownerReader(config *rest.Config, options owner.Options) (*owner.Reader, error) {
+	transport, err := rest.HTTPClientFor(config)
+	if err != nil {
+		return nil, fmt.Errorf("connect to the API server: %w", err)
+	}
+	reader, err := owner.New(config, transport, options)
+	if err != nil {
+		return nil, err
+	}
+	reader.Wanted = func(context.Context) ([]v1alpha1.GitOpsProvider, error) {
+		return []v1alpha1.GitOpsProvider{v1alpha1.ProviderAuto}, nil
+	}
+	reader.Changed = func(context.Context, []workload.Key) {}
+	reader.ChangedUnlisted = func(context.Context) {}
+	reader.Turned = func(context.Context) {}
+	return reader, nil
+}

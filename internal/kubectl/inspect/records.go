@@ -1,0 +1,102 @@
+package inspect
+
+import (
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
+)
+
+// AssumeReadAfter is the time after which a running KICK is assumed to have read a write.
+const AssumeReadAfter = 15 * time.Second
+
+// records stands in for the records that KICK holds of the sources of one workload.
+type records struct {
+	*Inspector
+	request *v1alpha1.KickRequest
+	// written is the metadata of the sources that exist and may be seen.
+	written map[deps.Source]*metav1.PartialObjectMetadata
+	// fromRequest counts the change times that come from the request instead of the ledger.
+	fromRequest int
+}
+
+// Get implements facts.Records. It uses the ledger, or the request if the ledger cannot be read.
+func (r *records) Get(key source.Key) *observation.Record {
+	if r.ledger != nil {
+		if record := r.ledger.Get(key); record != nil || !r.previews() {
+			return r.upToDate(record, r.written[key.Source])
+		}
+	} else if record := r.recordFromRequest(key); record != nil {
+		r.fromRequest++
+		return record
+	}
+	if r.previews() {
+		return r.firstSight(key)
+	}
+	return nil
+}
+
+// upToDate estimates the record that KICK holds in memory. KICK does not store a write of labels or annotations, so the
+// version in the ledger may stay behind for good. A running KICK is assumed to have read every write that is old enough.
+func (r *records) upToDate(record *observation.Record, metadata *metav1.PartialObjectMetadata) *observation.Record {
+	if record == nil || metadata == nil || !r.installed.Runs() || r.cluster.Now().Before(lastWritten(metadata).Add(AssumeReadAfter)) {
+		return record
+	}
+	read := *record
+	read.ResourceVersion = metadata.ResourceVersion
+	return &read
+}
+
+// lastWritten is when an object was last written, as far as the API server dates that.
+func lastWritten(metadata *metav1.PartialObjectMetadata) time.Time {
+	last := metadata.CreationTimestamp.Time
+	for i := range metadata.ManagedFields {
+		if at := metadata.ManagedFields[i].Time; at != nil && at.After(last) {
+			last = at.Time
+		}
+	}
+	return last
+}
+
+// recordFromRequest builds a record from the status of the request. The status has no versions, so the current version is assumed.
+func (r *records) recordFromRequest(name source.Key) *observation.Record {
+	if r.request == nil {
+		return nil
+	}
+	status := r.request.Status
+	var latest time.Time
+	changes := status.Causes
+	if status.CurrentRollout != nil {
+		changes = append(slices.Clip(changes), status.CurrentRollout.Covers...)
+	}
+	for _, change := range changes {
+		if change.Kind == name.Kind && change.Name == name.Name && change.ChangedAt.After(latest) {
+			latest = change.ChangedAt.Time
+		}
+	}
+	if latest.IsZero() {
+		return nil
+	}
+	record := &observation.Record{ChangedAt: latest}
+	if metadata := r.written[name.Source]; metadata != nil {
+		record.ResourceVersion = metadata.ResourceVersion
+	}
+	return record
+}
+
+// firstSight returns the record that KICK would make of a new source, without the digests.
+func (r *records) firstSight(key source.Key) *observation.Record {
+	metadata := r.written[key.Source]
+	if metadata == nil {
+		return nil
+	}
+	record, _ := observation.Observe(nil, observation.Sight{
+		ResourceVersion: metadata.ResourceVersion, LastWrite: source.LastWrite(metadata), CreatedAt: metadata.CreationTimestamp.Time,
+	}, r.cluster.Now())
+	return &record
+}
