@@ -9,8 +9,9 @@
 //  4. The workload's key enters a queue, which hands a key to one worker at a time (queue/loop.go).
 //  5. The worker begins a pass with the workload, its request and the notes of the last pass (restarts/controller.go).
 //  6. The pass gathers facts: from caches first, from the API server on demand (internal/cluster/facts/gathering.go).
-//  7. request.Next judges the Pods, asks the gate and returns the next status (internal/core/request).
-//  8. The pass stores that status. The write fails if another replica wrote first.
-//  9. Only then the stamp goes onto the Pod template that was judged (internal/cluster/workload/stamp.go).
-//  10. Each step of the rollout queues the key again, until the request ends.
+//  7. assess.Of judges the Pods and names the situation, or the fact that it lacks (internal/core/assess/assessment.go).
+//  8. request.Next maps the situation to the next status. For stale Pods it asks the gate (internal/core/request/next.go).
+//  9. The pass stores that status. The write fails if another replica wrote first.
+//  10. Only then the stamp goes onto the Pod template that was judged (internal/cluster/workload/stamp.go).
+//  11. Each step of the rollout queues the key again, until the request ends.
 package controllers

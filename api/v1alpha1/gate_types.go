@@ -24,6 +24,16 @@ type Gate struct {
 	// +optional
 	RequeueAt string `json:"requeueAt,omitempty"`
 
+	// endsAt is when the quiet period or the minimum interval ends, RFC 3339 in UTC. A further change can move it.
+	//
+	// +optional
+	EndsAt string `json:"endsAt,omitempty"`
+
+	// overridable is true if a restart by hand with an override passes this check.
+	//
+	// +optional
+	Overridable bool `json:"overridable,omitempty"`
+
 	// policies names the policies that hold the restart, each with its kind, such as ClusterKickPolicy/freeze. For a limit on
 	// concurrent restarts, the message names the policy.
 	//

@@ -71,6 +71,13 @@ type Rollout struct {
 	// +optional
 	Attempts int32 `json:"attempts,omitempty"`
 
+	// silentNodes names up to 256 nodes that were not ready when the request ended. An old Pod may still run there.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=256
+	SilentNodes []string `json:"silentNodes,omitempty"`
+
 	// draft moves into status.history once the stamp is on the Pod template.
 	//
 	// +optional

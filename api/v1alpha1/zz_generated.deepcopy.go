@@ -884,6 +884,11 @@ func (in *Rollout) DeepCopyInto(out *Rollout) {
 		in, out := &in.CoversThrough, &out.CoversThrough
 		*out = (*in).DeepCopy()
 	}
+	if in.SilentNodes != nil {
+		in, out := &in.SilentNodes, &out.SilentNodes
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.Draft != nil {
 		in, out := &in.Draft, &out.Draft
 		*out = new(RestartRecord)

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/controllers/notifications"
 	"github.com/kick-dev/kick/internal/cluster/owner"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/webhooks"
 )
 
@@ -97,9 +97,9 @@ func (o *options) bindController(flags *flag.FlagSet) {
 		"Elect a leader among the replicas. Only a single replica may run without an election.")
 	flags.IntVar(&o.replicas, "replicas", 1,
 		"How many replicas are meant to run: more than one is refused without --leader-elect.")
-	flags.DurationVar(&o.requestTTL, "request-ttl", request.DefaultTTL,
+	flags.DurationVar(&o.requestTTL, "request-ttl", history.DefaultRequestTTL,
 		"How long a KickRequest is kept after it ends. A failed request stays at least until its workload has rolled out with the change.")
-	flags.DurationVar(&o.historyTTL, "history-ttl", request.DefaultHistoryTTL,
+	flags.DurationVar(&o.historyTTL, "history-ttl", history.DefaultTTL,
 		"How long a KickRequest that has restarted its workload is kept after it ends, if that is longer than --request-ttl. "+
 			"The default applies only if --request-ttl is not given.")
 	flags.IntVar(&o.workers, "workers", 32,

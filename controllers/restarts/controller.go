@@ -23,7 +23,9 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -59,7 +61,7 @@ type Config struct {
 type Decision struct {
 	Request  *v1alpha1.KickRequest
 	Workload *workload.Workload
-	Facts    request.Facts
+	Facts    assess.Facts
 	Settings request.Settings
 	Now      time.Time
 	Step     request.Step
@@ -138,21 +140,20 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 // requestIfStale gives a workload its request if its Pods are stale. The workload may have come into scope after a change.
 func (p *pass) requestIfStale(ctx context.Context) error {
 	g := p.gathering
-	if err := g.Refresh(ctx); err != nil || g.KnownFresh() {
+	if err := g.Refresh(ctx); err != nil {
 		return err
 	}
 	for {
-		stale, need := request.Warranted(g.Facts)
-		switch {
-		case need != request.NeedNothing:
-			if err := g.Supply(ctx, need); err != nil {
+		switch found := assess.Of(nil, &g.Facts, p.Settings.TTL, p.Clock.Now()); {
+		case len(found.Reopens) > 0:
+			return p.Ensure(ctx, g.Workload, 0)
+		case found.Need == assess.NeedNothing:
+			g.Note(found.Found)
+			return nil
+		default:
+			if err := g.Supply(ctx, found.Need); err != nil {
 				return err
 			}
-		case stale:
-			return p.Ensure(ctx, g.Workload, 0)
-		default:
-			g.NoteFresh()
-			return nil
 		}
 	}
 }
@@ -167,7 +168,7 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 	switch {
 	case err != nil:
 		// A failure can last, as a missing right does. It must not hold up other workloads.
-		if !queue.LostRace(err) && !request.Restarting(&present.Status) {
+		if !queue.LostRace(err) && !stored.Restarting(&present.Status) {
 			p.slots.release(key)
 		}
 		return ctrl.Result{}, err
@@ -188,7 +189,7 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 	switch again := max(step.RecheckAt.Sub(now), time.Millisecond); {
 	case step.RecheckAt.IsZero():
 		return ctrl.Result{}, nil
-	case request.Restarting(&step.Status):
+	case stored.Restarting(&step.Status):
 		return followRollout(again), nil
 	default:
 		return ctrl.Result{RequeueAfter: again}, nil
@@ -208,15 +209,15 @@ func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step 
 	for err == nil {
 		now = p.Clock.Now()
 		switch step = request.Next(present.Status, g.Facts, p.Settings, now); step.Need {
-		case request.NeedNothing:
-			g.NoteStale(step.Found)
+		case assess.NeedNothing:
+			g.Note(step.Found)
 			if p.Decided != nil {
 				p.Decided(Decision{present, g.Workload, g.Facts, p.Settings, now, step})
 			}
 			return step, now, nil
-		case request.NeedRoom:
-			g.Facts.Room = request.Room{Asked: true, Full: p.slots.take(g.Workload.Key, step.Claim)}
-		case request.NeedPeers:
+		case assess.NeedRoom:
+			g.Facts.Room = assess.Room{Asked: true, Full: p.slots.take(g.Workload.Key, step.Claim)}
+		case assess.NeedPeers:
 			p.followers.follow(g.Workload.Key, nil)
 			err = g.AskPeers(ctx, p.latest)
 		default:
@@ -247,14 +248,14 @@ func (p *pass) stamp(ctx context.Context, step request.Step) (ctrl.Result, error
 	p.attempts.decided = step.Stamp
 	switch err := p.workloads.Stamp(ctx, target, step.Stamp); {
 	case err == nil:
-		p.attempts.issued, p.attempts.denied = step.Stamp, request.Denial{}
+		p.attempts.issued, p.attempts.denied = step.Stamp, assess.Denial{}
 		if latest := step.Status.LatestObservedDependencyChange; latest != nil {
 			p.Metrics.Stamped(p.Clock.Now().Sub(latest.Time))
 		}
 		ctrl.LoggerFrom(ctx).Info("restarted the workload", "stamp", step.Stamp)
 		return followRollout(p.gathering.Facts.Scope.RolloutDeadline()), nil
 	case refused(err):
-		p.attempts.denied = request.Denial{Stamp: step.Stamp, Message: err.Error(), Until: p.Clock.Now().Add(denialPause)}
+		p.attempts.denied = assess.Denial{Stamp: step.Stamp, Message: err.Error(), Until: p.Clock.Now().Add(denialPause)}
 		p.Metrics.Restarted(target.Key.Kind, report.OutcomeDenied)
 		return ctrl.Result{RequeueAfter: time.Millisecond}, nil
 	default:

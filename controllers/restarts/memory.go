@@ -8,7 +8,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -39,7 +39,7 @@ type attempts struct {
 	request types.UID
 	// decided is the last stamp that this process put on record, and issued the last one that it wrote to the template.
 	decided, issued string
-	denied          request.Denial
+	denied          assess.Denial
 	waits           report.History
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // slots counts restarting workloads against the limits of the cluster, of the policies and of the budgets. A free slot goes to an urgent
@@ -50,7 +50,7 @@ func (s *slots) load(ctx context.Context, scopes *facts.Scopes) error {
 		return fmt.Errorf("list the requests: %w", err)
 	}
 	for i := range list.Items {
-		if !request.Restarting(&list.Items[i].Status) {
+		if !stored.Restarting(&list.Items[i].Status) {
 			continue
 		}
 		key := keyOf(&list.Items[i])
@@ -134,13 +134,13 @@ func (s *slots) settle(key workload.Key, claim gate.Claim, status *v1alpha1.Kick
 	defer s.mu.Unlock()
 	before, freed := s.held[key]
 	delete(s.held, key)
-	if request.Restarting(status) {
+	if stored.Restarting(status) {
 		s.held[key], freed = claim, freed && !before.Equal(claim)
 	}
-	switch reason := status.Ready().Reason; {
-	case reason == v1alpha1.ReasonQuietPeriod && claim.Urgent:
+	switch stage := stored.StageOf(status); {
+	case stage == stored.Collecting && claim.Urgent:
 		freed = s.enqueue(key, claim) || freed
-	case reason != v1alpha1.ReasonConcurrencyLimit:
+	case stage != stored.Queued:
 		freed = s.dequeue(key) || freed
 	}
 	if freed {
@@ -197,18 +197,4 @@ func fairest(use *gate.Usage, queues map[string][]waiter) string {
 	return slices.MinFunc(slices.Collect(maps.Keys(queues)), func(a, b string) int {
 		return cmp.Or(cmp.Compare(use.Of(a), use.Of(b)), cmp.Compare(a, b))
 	})
-}
-
-// ReserveForDegraded puts the consumers of a change in line that have lost Pods. Judging them takes longer, and healthy consumers
-// would take the slots meanwhile. The caller has to wake the returned workloads.
-func (c *Controller) ReserveForDegraded(consumers []facts.Consumer) (reserved []workload.Key) {
-	for _, consumer := range consumers {
-		if key := consumer.Workload.Key; consumer.Workload.Rollout().Degraded() {
-			claim := gate.ClaimOf(key.Namespace, consumer.Scope, nil, false)
-			claim.Urgent = true
-			c.slots.reserve(key, claim)
-			reserved = append(reserved, key)
-		}
-	}
-	return reserved
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/gate"
 )
 
 type rule = queue.Rule[workload.Key]
@@ -111,4 +112,18 @@ func (c *Controller) WakeUnder(namespace string, budget disruption.Budget) {
 			c.Wake(w.Key)
 		}
 	}
+}
+
+// ReserveForDegraded puts the consumers of a change in line that have lost Pods. Judging them takes longer, and healthy consumers
+// would take the slots meanwhile. The caller has to wake the returned workloads.
+func (c *Controller) ReserveForDegraded(consumers []facts.Consumer) (reserved []workload.Key) {
+	for _, consumer := range consumers {
+		if key := consumer.Workload.Key; consumer.Workload.Rollout().Degraded() {
+			claim := gate.ClaimOf(key.Namespace, consumer.Scope, nil, false)
+			claim.Urgent = true
+			c.slots.reserve(key, claim)
+			reserved = append(reserved, key)
+		}
+	}
+	return reserved
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
@@ -51,9 +52,9 @@ func (a asked) whenItRuns(r *v1alpha1.KickRequest, now time.Time) (text string, 
 	case status.Phase.Terminal():
 		return "it has ended: " + ready.Message, false
 	case status.Gate != nil:
-		return "it waits" + held(status.Gate.RequeueAt, ready.Message, now), !manual.Override && passable(status.Phase, ready.Reason)
+		return "it waits" + held(status.Gate.RequeueAt, ready.Message, now), !manual.Override && status.Gate.Overridable
 	case status.Phase == v1alpha1.PhaseExecuting && covered(r, manual):
-		if ready.Reason == v1alpha1.ReasonStamping || ready.Reason == v1alpha1.ReasonRollingOut {
+		if stored.Restarting(status) {
 			return "it runs now", false
 		}
 		return "it waits: " + ready.Message, false
@@ -63,7 +64,7 @@ func (a asked) whenItRuns(r *v1alpha1.KickRequest, now time.Time) (text string, 
 		text = "it waits for the present rollout: " + ready.Message
 	}
 	if block := a.closed(now); block != nil {
-		return text + "; then it waits" + held(block.OpensAt, block.Message, now), passable(block.Phase, block.Reason)
+		return text + "; then it waits" + held(block.OpensAt, block.Message, now), block.Overridable
 	}
 	return text, false
 }
@@ -84,17 +85,6 @@ func held(opensAt, message string, now time.Time) string {
 		return fmt.Sprintf(" %s: %s", duration.HumanDuration(at.Sub(now)), message)
 	}
 	return ": " + message
-}
-
-// passable reports whether an override ends a wait.
-func passable(phase v1alpha1.Phase, reason string) bool {
-	switch reason {
-	case v1alpha1.ReasonOutsideSchedule, v1alpha1.ReasonNeverOpens, v1alpha1.ReasonScheduleInvalid, v1alpha1.ReasonConfigurationError,
-		v1alpha1.ReasonDisruptionBudget, v1alpha1.ReasonCanaryFailed:
-		return true
-	default:
-		return phase == v1alpha1.PhaseWaitingForOwner || phase == v1alpha1.PhaseWaitingForApplicationSync
-	}
 }
 
 // overrideHint names the flag and the role that pass closed windows. The chart gives roles and Deployment the same prefix.

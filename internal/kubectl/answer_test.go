@@ -30,9 +30,9 @@ func TestRestartSaysWhenItRuns(t *testing.T) {
 		{v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, nil, own, "it runs now", false},
 		{v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, nil, own, "it waits: why", false},
 		{v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, nil, &v1alpha1.Rollout{}, "it waits for the present rollout: why" + then, true},
-		{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule, &v1alpha1.Gate{RequeueAt: "2026-08-16T12:00:00Z"}, nil, "it waits 10d: why", true},
+		{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule, &v1alpha1.Gate{RequeueAt: "2026-08-16T12:00:00Z", Overridable: true}, nil, "it waits 10d: why", true},
 		{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPolicySuspended, &v1alpha1.Gate{}, nil, "it waits: why", false},
-		{v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOutOfSync, &v1alpha1.Gate{}, nil, "it waits: why", true},
+		{v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOutOfSync, &v1alpha1.Gate{Overridable: true}, nil, "it waits: why", true},
 		{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh, nil, own, "it has ended: why", false},
 		{"", "", nil, nil, "KICK has not answered yet, and `kubectl kick doctor` looks for the cause" + then, true},
 	} {

@@ -236,13 +236,10 @@ func heldClaims(ctx context.Context, reader client.Reader, namespace string, all
 func trialsUnder(policies []policy.Policy, workloads []*workload.Workload, report *preview.Report) (trials []preview.Trial) {
 	peers, places := map[string][]canary.Peer{}, map[string]int{}
 	for _, w := range workloads {
-		consumer, state := facts.Consumer{Workload: w, Scope: policy.ScopeOf(policies, w.Labels())}, w.Rollout()
-		if !consumer.Scope.Managed() || !consumer.InTrials() || state.Replicas == 0 {
+		consumer := facts.Consumer{Workload: w, Scope: policy.ScopeOf(policies, w.Labels())}.Peer()
+		peer, takesPart := consumer.Foreseen()
+		if !takesPart {
 			continue
-		}
-		peer := canary.Peer{ID: w.Key.ID(), State: canary.Due, Labelled: w.Canary(), Surges: state.Surges, Replicas: state.Replicas}
-		if state.Manual || state.Paused {
-			peer.State = canary.Held
 		}
 		for _, reference := range w.References() {
 			name := reference.String()

@@ -21,7 +21,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
@@ -167,7 +167,7 @@ func (s restarter) ask(ctx context.Context, target *workload.Workload, manual *v
 	if err != nil {
 		return nil, fmt.Errorf("ask for a restart of %s: %w", name, err)
 	}
-	if request.ManualWaits(old) && old.Spec.Manual.Override && !manual.Override {
+	if stored.WishWaits(old) && old.Spec.Manual.Override && !manual.Override {
 		s.remark("Warning: %s: this replaces the waiting restart of %s, and ends its override", name, old.Spec.Manual.RequestedBy)
 	}
 	return written, nil
@@ -244,19 +244,7 @@ func outcome(r *v1alpha1.KickRequest, generation int64, manual *v1alpha1.ManualR
 	return true, nil
 }
 
-// covered reports whether the last rollout covers this manual restart or a later one.
+// covered reports whether the last rollout covers this restart by hand or a later one. An unmanaged workload gets no rollout to wait for.
 func covered(r *v1alpha1.KickRequest, manual *v1alpha1.ManualRestart) bool {
-	if r.Status.Ready().Reason == v1alpha1.ReasonNotManaged {
-		return true // An unmanaged workload gets no rollout to wait for.
-	}
-	if r.Status.CurrentRollout == nil {
-		return false
-	}
-	for _, change := range r.Status.CurrentRollout.Covers {
-		if change.Kind == v1alpha1.Manual && !change.ChangedAt.Time.Before(manual.RequestedAt.Time) {
-			return true
-		}
-	}
-	through := r.Status.CurrentRollout.CoversThrough
-	return through != nil && !through.Time.Before(manual.RequestedAt.Time)
+	return r.Status.Ready().Reason == v1alpha1.ReasonNotManaged || stored.CoveringWish(&r.Status, manual) != nil
 }

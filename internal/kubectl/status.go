@@ -16,6 +16,7 @@ import (
 	"k8s.io/cli-runtime/pkg/printers"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
@@ -71,12 +72,8 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		return write(s.Out, options.as, &v1alpha1.KickRequestList{TypeMeta: listType, Items: found}, nil)
 	}
 	table := &statusTable{tabWriter: printers.GetNewTabWriter(s.Out), everywhere: options.everywhere, wide: options.as == formatWide}
-	find := namespaceFinder(s.Cluster)
-	if len(arguments) > 0 {
-		find = singleFinder(s.Cluster)
-	}
 	for i := range found {
-		table.add(&found[i], opening(ctx, &found[i], find, s.Now), s.Now())
+		table.add(&found[i], s.Now())
 	}
 	if err := table.Flush(); err != nil {
 		return err
@@ -92,7 +89,7 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		if len(arguments) > 0 && !wanted(r) {
 			return false, nil
 		}
-		return false, showChange(ctx, s, table, kind, r)
+		return false, showChange(s, table, kind, r)
 	})
 }
 
@@ -110,12 +107,12 @@ func remarkOnFailures(out console, requests []v1alpha1.KickRequest, options stat
 }
 
 // showChange prints a changed request, even if it has ended. For a deleted request it prints a remark.
-func showChange(ctx context.Context, s *session, table *statusTable, kind watch.EventType, r *v1alpha1.KickRequest) error {
+func showChange(s *session, table *statusTable, kind watch.EventType, r *v1alpha1.KickRequest) error {
 	if kind == watch.Deleted {
 		s.remark("The request of %s in namespace %s is gone.", targetOf(r), r.Namespace)
 		return nil
 	}
-	table.add(r, opening(ctx, r, singleFinder(s.Cluster), s.Now), s.Now())
+	table.add(r, s.Now())
 	return table.Flush()
 }
 
@@ -162,8 +159,8 @@ func (t *statusTable) row(namespace string, cells ...string) {
 	fmt.Fprintln(t, strings.Join(cells, "\t")) //nolint:errcheck // Flush returns it
 }
 
-// add a request, with the instant at which its gate opens if that is known.
-func (t *statusTable) add(r *v1alpha1.KickRequest, opening string, now time.Time) {
+// add writes the line of a request.
+func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 	if !t.headed {
 		t.headed = true
 		head := []string{"WORKLOAD", "PHASE", "REASON", "UNTIL", "CHANGED", "BECAUSE OF"}
@@ -177,8 +174,8 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, opening string, now time.Time
 		targetOf(r), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), cmp.Or(ready.Reason, "-"),
 		"-", "-", causes(status),
 	}
-	if opening != "" {
-		cells[3] = until(opening, now)
+	if held := status.Gate; held != nil {
+		cells[3] = until(cmp.Or(held.RequeueAt, held.EndsAt, "-"), now)
 	}
 	cells[3] = withHolder(cells[3], status.Gate)
 	if latest := status.LatestObservedDependencyChange; latest != nil {
@@ -229,14 +226,9 @@ func until(instant string, now time.Time) string {
 
 // causes names the changes that a request is about.
 func causes(status *v1alpha1.KickRequestStatus) string {
-	const named = 3
 	var names []string
-	for _, cause := range status.Causes[:min(len(status.Causes), named)] {
+	for _, cause := range status.Causes {
 		names = append(names, string(cause.Kind)+"/"+cause.Name)
 	}
-	list := strings.Join(names, ", ")
-	if more := len(status.Causes) - len(names) + int(status.CausesOmitted); more > 0 {
-		list += fmt.Sprintf(" and %d more", more)
-	}
-	return cmp.Or(list, "-")
+	return cmp.Or(words.First(3, names, int(status.CausesOmitted)), "-")
 }

@@ -118,17 +118,15 @@ func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
 // A ConfigMap that a whole namespace consumes leaves hundreds of requests waiting for a few seconds.
 func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 	const many = 200
-	quiet := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
-	quiet.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: time.Minute}
-	quiet.Spec.Restart.MaxQuiet = quiet.Spec.Restart.QuietPeriod
-	objects, changed := []client.Object{quiet}, metav1.NewMicroTime(time.Unix(0, 0))
+	var objects []client.Object
+	changed := metav1.NewMicroTime(time.Unix(0, 0))
 	for i := range many {
 		name := fmt.Sprintf("web-%d", i)
 		objects = append(objects, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}}, &v1alpha1.KickRequest{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-" + name},
 			Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name}},
 			Status: v1alpha1.KickRequestStatus{
-				Phase: v1alpha1.PhaseWaitingForGate, Gate: &v1alpha1.Gate{Reason: v1alpha1.ReasonQuietPeriod},
+				Phase: v1alpha1.PhaseWaitingForGate, Gate: &v1alpha1.Gate{Reason: v1alpha1.ReasonQuietPeriod, EndsAt: "1970-01-01T00:01:00Z"},
 				Causes: []v1alpha1.SourceChange{{Kind: v1alpha1.ConfigMap, Name: "settings", ChangedAt: changed}},
 			},
 		})
@@ -149,7 +147,7 @@ func TestManyWaitingWorkloadsCostFewAPIRequests(t *testing.T) {
 	if err := showStatus(t.Context(), s, statusOptions{as: formatText}, nil); err != nil {
 		t.Fatal(err)
 	}
-	if told := strings.Count(out.String(), "1970-01-01T00:01:00Z (in 50s)"); told != many || questions > 10 {
+	if told := strings.Count(out.String(), "1970-01-01T00:01:00Z (in 50s)"); told != many || questions > 1 {
 		t.Errorf("%d questions for %d requests, of which %d are told until when they wait", questions, many, told)
 	}
 }

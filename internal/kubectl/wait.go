@@ -1,10 +1,10 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 	"time"
 
@@ -17,10 +17,9 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/observation"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
@@ -29,29 +28,32 @@ import (
 
 func newWait(p *plugin) *cobra.Command {
 	var timeout time.Duration
+	var strict bool
 	cmd := &cobra.Command{
 		Use:   "wait KIND/NAME",
 		Short: "Wait until the Pods of a workload carry every change made so far",
 		Long: "Waits until every change of the sources of a workload that was made before the call, and a restart that was asked\n" +
 			"for before it, is carried by the running Pods or needs no restart. A change that KICK has not read yet counts, too;\n" +
-			"changes after the call do not. It fails if the restart fails, if nobody manages the workload, and if --timeout ends.",
+			"changes after the call do not. It fails if the restart fails, if nobody manages the workload, and if --timeout ends.\n" +
+			"The last line names the Pods of which KICK claims nothing. Use --strict before you revoke old credentials.",
 		Example: "  kubectl create secret generic db --from-env-file=db.env --dry-run=client -o yaml | kubectl apply -f -\n" +
 			"  kubectl kick wait deployment/web --timeout 10m",
 		Args: cobra.RangeArgs(1, 2),
 		RunE: p.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
 			ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(timeout, 0))
 			defer cancel()
-			return waitFor(ctx, s, key)
+			return waitFor(ctx, s, key, strict)
 		}),
 	}
 	durationFlag(cmd, &timeout, "timeout", 0, "How long to wait; 0 for as long as it takes")
+	cmd.Flags().BoolVar(&strict, "strict", false, "Fail if some Pod may still run with old content, such as one below a partition")
 	return cmd
 }
 
 // pollInterval is the time between two checks of the workload.
 const pollInterval = time.Second
 
-func waitFor(ctx context.Context, s *session, key workload.Key) error {
+func waitFor(ctx context.Context, s *session, key workload.Key, strict bool) error {
 	w, err := newWaiter(ctx, s, key)
 	if err != nil {
 		return err
@@ -64,11 +66,13 @@ func waitFor(ctx context.Context, s *session, key workload.Key) error {
 			return gaveUp(key, last)
 		case err != nil:
 			return err
-		case seen.over && len(w.reborn) > 0:
-			s.say("%s: no Pod is older than the changes, but %s", shown(key), request.Caveat(w.reborn))
-			return nil
+		case seen.excepted && strict:
+			return fmt.Errorf("some Pods of %s may run with old content: %s", shown(key), seen.line)
 		case seen.over:
-			s.say("%s: the Pods carry every change made before %s", shown(key), w.began.UTC().Format(time.RFC3339))
+			if !seen.excepted {
+				s.say("%s: the Pods carry every change made before %s", shown(key), w.began.UTC().Format(time.RFC3339))
+			}
+			s.say("%s: %s", shown(key), seen.line)
 			return nil
 		case seen.line != last:
 			s.say("%s", seen.line)
@@ -102,11 +106,8 @@ type waiter struct {
 	// manual is the awaited restart by hand. redirected is true while that restart is on its way to the request.
 	manual     *v1alpha1.ManualRestart
 	redirected bool
-	// changes are the awaited changes, nil until KICK has read all versions in written.
-	changes  freshness.Changes
-	debuts   map[deps.Source]*observation.Debut
-	reborn   []deps.Source
-	returned map[deps.Source]*observation.Return
+	// awaited holds the awaited changes. It is nil until KICK has read all versions in written.
+	awaited *assess.Observed
 }
 
 // checkWatched fails if no KICK watches the namespace, because the wait would never end.
@@ -133,7 +134,7 @@ func newWaiter(ctx context.Context, s *session, key workload.Key) (*waiter, erro
 	if err != nil {
 		return nil, err
 	}
-	w := &waiter{cluster: s.Cluster, inspector: inspector, key: key, began: s.Now(), returned: map[deps.Source]*observation.Return{}}
+	w := &waiter{cluster: s.Cluster, inspector: inspector, key: key, began: s.Now()}
 	target, err := s.Workload(ctx, key)
 	if err != nil {
 		return nil, err
@@ -147,10 +148,10 @@ func newWaiter(ctx context.Context, s *session, key workload.Key) (*waiter, erro
 	return w, err
 }
 
-// checkResult says whether the wait is over, and holds the line to print.
+// checkResult says whether the wait is over, and if so whether with exceptions. It holds the line to print.
 type checkResult struct {
-	over bool
-	line string
+	over, excepted bool
+	line           string
 }
 
 // check reads the workload once.
@@ -183,10 +184,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	if w.followManual(target, input); w.redirected {
 		return checkResult{line: "KICK has yet to take up the redirected restart"}, nil
 	}
-	if !w.inspector.HasLedger() {
-		input.Facts.Changes = w.changes
-	}
-	return w.judge(input)
+	return w.conclude(input)
 }
 
 // followManual picks up a redirected restart once it is in the request, and drops a withdrawn restart.
@@ -199,7 +197,7 @@ func (w *waiter) followManual(target *workload.Workload, input explain.Input) {
 
 // learnChanges sets the awaited changes once KICK has read the awaited versions. Until then it says what is missing.
 func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload) (missing string, err error) {
-	if w.changes != nil {
+	if w.awaited != nil {
 		return "", nil
 	}
 	readings, runs, err := w.inspector.Readings(ctx, target)
@@ -216,21 +214,12 @@ func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload) (m
 			w.written[reading.Source] = reading.Written
 		}
 	}
-	changes := freshness.Changes{}
-	w.debuts, w.reborn = map[deps.Source]*observation.Debut{}, nil
 	for _, reading := range readings {
 		if !w.reached(reading, runs) {
 			return fmt.Sprintf("KICK has yet to read the %s %s", reading.Source.Kind, reading.Source.Name), nil
 		}
-		if !reading.ChangedAt.IsZero() {
-			changes[reading.Source] = reading.ChangedAt
-		}
-		w.returned[reading.Source], w.debuts[reading.Source] = reading.Returned, reading.Debut
-		if reading.Reborn {
-			w.reborn = append(w.reborn, reading.Source)
-		}
 	}
-	w.changes = changes
+	w.awaited = facts.ObservedIn(readings)
 	return "", nil
 }
 
@@ -244,38 +233,24 @@ func (w *waiter) reached(reading facts.Reading, runs bool) bool {
 	return reading.Read != "" && runs && w.cluster.Now().After(w.writtenAt.Add(inspect.AssumeReadAfter))
 }
 
-// judge checks whether the Pods carry the awaited changes. It ignores later changes.
-func (w *waiter) judge(input explain.Input) (checkResult, error) {
-	var status v1alpha1.KickRequestStatus
-	if input.Request != nil {
-		status = input.Request.Status
+// conclude prints the assessment of the awaited changes. Later changes do not count.
+func (w *waiter) conclude(input explain.Input) (checkResult, error) {
+	status, wish := input.Status(), w.manual
+	if status != nil { // A later restart by hand may have replaced the awaited one.
+		wish = cmp.Or(stored.CoveringWish(status, wish), wish)
 	}
-	waitedFor := input.Facts
-	waitedFor.Changes, waitedFor.Debuts, waitedFor.Returned, waitedFor.Manual = w.changes, w.debuts, w.returned, w.manual
-	judged := request.Explain(status, waitedFor, input.Settings, w.cluster.Now())
-	maps.DeleteFunc(judged.Open, func(open deps.Source, _ time.Time) bool { // A later manual restart may have replaced the awaited one.
-		return open.Kind == v1alpha1.Manual && input.Request != nil && covered(input.Request, w.manual)
-	})
-	switch replaced := input.Facts.Evidence.Rollout.Complete && !judged.Stale; {
-	case replaced && judged.Awaited:
-		return checkResult{line: fmt.Sprintf("old Pods that are still shutting down: %d", len(judged.Leaving))}, nil
-	case replaced:
-		return checkResult{over: true}, nil
-	case input.Request != nil && status.Phase == v1alpha1.PhaseFailed && len(judged.Open) == 0:
+	awaited := input.Facts.Concerning(*w.awaited, wish)
+	review := assess.Of(status, &awaited, input.Settings.TTL, w.cluster.Now()).Review()
+	switch delivery := review.Delivery(); {
+	case delivery == assess.Delivered:
+		return checkResult{over: true, excepted: review.Except.Any(), line: review.Sentence()}, nil
+	case delivery == assess.Undeliverable:
 		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", shown(w.key), progress(input.Request))
-	case input.Request != nil && !status.Phase.Terminal():
+	case status != nil && !status.Phase.Terminal():
 		return checkResult{line: progress(input.Request)}, nil
+	case len(review.Lacked) == 0 && len(review.Leaving.Pods) > 0:
+		return checkResult{line: fmt.Sprintf("old Pods that are still shutting down: %d", len(review.Leaving.Pods))}, nil
 	default:
-		return checkResult{line: nextStep(input)}, nil
+		return checkResult{line: "some Pod lacks a change: KICK has yet to take it up, or waits for the end of a rollout"}, nil
 	}
-}
-
-// nextStep describes what KICK does next for a workload without an open request.
-func nextStep(input explain.Input) string {
-	input.Blind, input.Guessed = false, false // The waiter has learnt about the sources from KICK.
-	decision := explain.Of(input).Decision
-	if decision.Phase == "" {
-		return decision.Message
-	}
-	return fmt.Sprintf("%s, %s: %s", decision.Phase, decision.Reason, decision.Message)
 }

@@ -20,10 +20,10 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
@@ -47,7 +47,7 @@ func waitOn(t *testing.T, objects ...client.Object) (string, error) {
 	s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), time.Unix(0, 0), &out, &out)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*pollInterval/2)
 	defer cancel()
-	err := waitFor(ctx, s, workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"})
+	err := waitFor(ctx, s, workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}, false)
 	return out.String(), err
 }
 
@@ -97,14 +97,15 @@ func TestWaitFailsIfALaterManualRestartFails(t *testing.T) {
 	w := &waiter{
 		cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(asked.Add(time.Hour)))},
 		manual:  &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(asked), RequestedBy: "alice"},
+		awaited: &assess.Observed{},
 	}
-	managed := request.Facts{Scope: policy.Scope{Policies: []policy.Policy{{Name: "all"}}}}
+	managed := assess.Facts{Scope: policy.Scope{Policies: []policy.Policy{{Name: "all"}}}}
 	failed := &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 		Phase: v1alpha1.PhaseFailed, CurrentRollout: &v1alpha1.Rollout{Covers: []v1alpha1.SourceChange{
 			{Kind: v1alpha1.Manual, Name: "bob", ChangedAt: metav1.NewMicroTime(asked.Add(time.Minute))},
 		}},
 	}}
-	if seen, err := w.judge(explain.Input{Request: failed, Facts: managed}); err == nil {
+	if seen, err := w.conclude(explain.Input{Request: failed, Facts: managed}); err == nil {
 		t.Errorf("it waits on: %+v", seen)
 	}
 }
@@ -115,7 +116,7 @@ func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
 	db := deps.Source{Kind: v1alpha1.Secret, Name: "db"}
 	w := &waiter{
 		cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(10 * time.Second)))},
-		changes: freshness.Changes{db: noon},
+		awaited: &assess.Observed{Changes: freshness.Changes{db: noon}},
 	}
 	old := freshness.Pod{
 		Name: "web-1-a", LeavesSince: noon.Add(5 * time.Second), ArrivedAt: noon.Add(-time.Hour),
@@ -123,13 +124,13 @@ func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
 	}
 	for leavesBy, over := range map[time.Time]bool{noon.Add(35 * time.Second): false, noon.Add(-time.Hour): true} {
 		old.LeavesBy = leavesBy
-		facts := request.Facts{
+		facts := assess.Facts{
 			Scope: policy.Scope{Policies: []policy.Policy{{Name: "all"}}},
 			Evidence: freshness.Evidence{
 				Rollout: rollout.State{Complete: true}, RevisionRead: true, PodsRead: true, Pods: []freshness.Pod{old},
 			},
 		}
-		seen, err := w.judge(explain.Input{Facts: facts})
+		seen, err := w.conclude(explain.Input{Facts: facts})
 		if err != nil || seen.over != over || !over && !strings.Contains(seen.line, "shutting down: 1") {
 			t.Errorf("to be gone by %s: %+v, %v", leavesBy, seen, err)
 		}

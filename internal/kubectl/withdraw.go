@@ -10,7 +10,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/wish"
 )
 
@@ -52,7 +52,7 @@ func removeManual(ctx context.Context, s *session, target *workload.Workload) (b
 		return nil, nil, errors.New("KICK has yet to take up a redirected restart; try again in a moment")
 	case before == nil:
 		return nil, nil, nil
-	case request.ManualWaits(before):
+	case stored.WishWaits(before):
 		after = before.DeepCopy()
 		after.Spec.Manual = nil
 		return before, after, s.Client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/tools/events"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // Reasons of events.
@@ -40,14 +41,7 @@ type Events struct {
 const maxNote = 1024
 
 // note joins the parts of a note by colons, and cuts it if it is too long.
-func note(parts ...string) string {
-	const ellipsis = "…"
-	text := strings.Join(parts, ": ")
-	if len(text) > maxNote {
-		text = strings.ToValidUTF8(text[:maxNote-len(ellipsis)], "") + ellipsis
-	}
-	return text
-}
+func note(parts ...string) string { return words.Cut(strings.Join(parts, ": "), maxNote) }
 
 // Kicked says that the stamp was written, and why.
 func (e *Events) Kicked(workload runtime.Object, request *v1alpha1.KickRequest) {
@@ -116,12 +110,8 @@ func flapping(request *v1alpha1.KickRequest) bool {
 // sourceList names sources by kind and name.
 func sourceList(causes []v1alpha1.SourceChange, omitted int32) string {
 	var names []string
-	for _, cause := range causes[:min(len(causes), maxSourcesInMessage)] {
+	for _, cause := range causes {
 		names = append(names, fmt.Sprintf("%s %s", cause.Kind, cause.Name))
 	}
-	list := strings.Join(names, ", ")
-	if more := len(causes) - len(names) + int(omitted); more > 0 {
-		list += fmt.Sprintf(" and %d more", more)
-	}
-	return list
+	return words.First(maxSourcesInMessage, names, int(omitted))
 }

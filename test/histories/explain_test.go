@@ -6,9 +6,11 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // explained checks that the explanation of the plugin agrees with the decision. The explanation reads all evidence.
@@ -17,14 +19,14 @@ func (j *judge) explained(d *decision) {
 	if !complete {
 		return
 	}
-	explanation := request.Explain(d.Request.Status, facts, d.Settings, d.Now)
+	explanation := request.Explain(&d.Request.Status, facts, d.Settings, d.Now)
 	decided, shown := d.Step, explanation.Step
 	if shown.Status.Phase != decided.Status.Phase || reasonOf(&shown.Status) != reasonOf(&decided.Status) || shown.Stamp != decided.Stamp {
 		evidence := d.Facts.Evidence
 		if evidence.Rollout.Leaving && !evidence.PodsRead && shown.Status.Phase == v1alpha1.PhaseSucceeded {
 			return // The decision checks terminating Pods later.
 		}
-		if !evidence.PodsRead && len(explanation.Leaving) > 0 && d.w.inherits() && j.c.startedAfter(d.w.created) {
+		if !evidence.PodsRead && len(explanation.Leaving.Pods)+len(explanation.Except.Overdue) > 0 && d.w.inherits() && j.c.startedAfter(d.w.created) {
 			j.excuse(inherited, d.w, d.w.created)
 			return
 		}
@@ -37,6 +39,32 @@ func (j *judge) explained(d *decision) {
 	}
 	j.explainedGate(d, explanation)
 	j.explainedEvidence(d, explanation)
+	j.awaited(d, facts)
+}
+
+// awaited checks that kubectl kick wait, called after the decision, agrees with the request: it ends when the request does, and with
+// the same sentence.
+func (j *judge) awaited(d *decision, facts assess.Facts) {
+	status := &d.Step.Status
+	if d.Step.Stamp != "" || d.overtakes() && d.Step.Status.Phase != v1alpha1.PhaseExecuting {
+		return // The facts do not show the stamp yet, or only the template was judged.
+	}
+	if !facts.Scope.Managed() || reasonOf(status) == v1alpha1.ReasonNotManaged || facts.Unobserved {
+		return // The command refuses, or waits for the first read.
+	}
+	review := assess.Of(status, &facts, d.Settings.TTL, d.Now).Review()
+	delivery, endsNow := review.Delivery(), !status.CompletedAt.Equal(d.Request.Status.CompletedAt)
+	switch stage := stored.StageOf(status); {
+	case !stage.Ended() && delivery != assess.UnderWay && (d.Facts.Evidence.PodsRead || stage != stored.Draining):
+		j.fail("the wait for %s ends (%d), and its request is %s/%s", d.w.key, delivery, status.Phase, reasonOf(status))
+	case stage == stored.Failed && delivery == assess.UnderWay && len(review.Leaving.Pods) == 0:
+		j.fail("the wait for %s goes on, and its restart has failed", d.w.key)
+	case !stage.Ended(), stage == stored.Failed, !endsNow:
+	case delivery != assess.Delivered:
+		j.fail("the wait for %s goes on (%d), and its request says: %s", d.w.key, delivery, status.Ready().Message)
+	case reasonOf(status) != v1alpha1.ReasonWithdrawn && review.Sentence() != status.Ready().Message:
+		j.fail("the wait for %s ends with %q, and its request with %q", d.w.key, review.Sentence(), status.Ready().Message)
+	}
 }
 
 // heardOfPods is when the Pods were counted for the last version of the workload that the manager's watch has shown.
@@ -48,7 +76,7 @@ func (d *decision) heardOfPods() time.Time {
 }
 
 // completed adds the evidence that the decision did not ask for. It returns false if the workload has changed.
-func (d *decision) completed() (request.Facts, bool) {
+func (d *decision) completed() (assess.Facts, bool) {
 	facts, inspection := d.Facts, (&workloads.Client{Live: d.m.c}).Inspect(d.Workload)
 	if d.w.generation != d.Workload.Generation() {
 		return facts, false
@@ -99,12 +127,12 @@ func (j *judge) explainedEvidence(d *decision, explanation request.Explanation) 
 	reason := reasonOf(&d.Step.Status)
 	fresh := reason == v1alpha1.ReasonAlreadyFresh || reason == v1alpha1.ReasonSucceeded
 	switch justEnded := !d.Request.Status.Phase.Terminal() && d.Step.Status.Phase.Terminal(); {
-	case justEnded && fresh && explanation.Stale:
-		j.fail("%s ends in %s, and is shown as stale: %+v", d.w.key, reason, explanation.Evidence)
-	case d.Step.Stamp != "" && !explanation.Stale:
-		j.fail("%s is restarted, and is shown as fresh: %+v", d.w.key, explanation.Evidence)
+	case justEnded && fresh && len(explanation.Brings) > 0:
+		j.fail("%s ends in %s, and is shown as stale: %+v", d.w.key, reason, explanation.Proofs)
+	case d.Step.Stamp != "" && len(explanation.Brings) == 0:
+		j.fail("%s is restarted, and is shown as fresh: %+v", d.w.key, explanation.Proofs)
 	}
-	for _, line := range explanation.Evidence {
+	for _, line := range explanation.Proofs {
 		older := slices.ContainsFunc(line.Readings, func(r freshness.Reading) bool { return r.Ground == freshness.Older })
 		if older != (line.Proof == freshness.Unproven) {
 			j.fail("%s: %s is %s, with the readings %+v", d.w.key, line.Source, line.Proof, line.Readings)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/restarts"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
@@ -54,11 +55,10 @@ func (j *judge) decided(m *manager, made restarts.Decision) {
 // repeatable checks that the same facts lead to the same step once its status is stored.
 func (j *judge) repeatable(d *decision) {
 	again := request.Next(d.Step.Status, d.Facts, d.Settings, d.Now)
-	overtakes := d.Request.Status.Phase == v1alpha1.PhaseExecuting && !d.Facts.Evidence.Rollout.Complete && !d.Step.Status.Phase.Terminal()
 	sameInstant := d.Step.Stamp != "" && d.Facts.Denied.Stamp == d.Step.Stamp
 	// What the age of a workload proves depends on whether its request waits. That makes a difference where it has taken over Pods.
 	inherits := d.w.inherits()
-	if again.Need != request.NeedNothing || overtakes || sameInstant || inherits {
+	if again.Need != assess.NeedNothing || d.overtakes() || sameInstant || inherits {
 		return // Over a rollout that is stuck the start of KICK's own counts first, and the age of the revision afterwards.
 	}
 	if reasonOf(&d.Step.Status) != reasonOf(&d.Request.Status) {
@@ -70,6 +70,11 @@ func (j *judge) repeatable(d *decision) {
 	if d.Step.Stamp != "" && again.Stamp != d.Step.Stamp {
 		j.fail("I6: a repeated step stamps %s after %s", again.Stamp, d.Step.Stamp)
 	}
+}
+
+// overtakes reports whether the decision began with an incomplete rollout of KICK's own, and leaves the request open.
+func (d *decision) overtakes() bool {
+	return d.Request.Status.Phase == v1alpha1.PhaseExecuting && !d.Facts.Evidence.Rollout.Complete && !d.Step.Status.Phase.Terminal()
 }
 
 // wellFormed checks what holds for every status.

@@ -10,7 +10,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // weigh checks a stamp when it is decided. A manager may decide on an outdated cache, so a broken promise is only an objection so far.
@@ -170,7 +170,7 @@ func (j *judge) restrained(d *decision) {
 	}
 	quiet := d.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
 	most := d.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MaxQuiet })
-	open := request.Uncovered(&d.Request.Status, d.Facts.Changes)
+	open := stored.Uncovered(&d.Request.Status, d.Facts.Changes)
 	ruledAt := instant.Latest(j.c.ruledAt, d.m.heard["KickPolicy"])
 	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 && !ruledAt.Before(record.StartedAt.Add(-tolerance)) {
 		return // These changes have had their quiet period under other policies.

@@ -5,7 +5,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // forgetRequest deletes a request.
@@ -53,7 +53,7 @@ func (w *workload) ask(manual v1alpha1.ManualRestart) {
 func (m *machine) withdraw(*rapid.T) func() {
 	return func() {
 		for _, w := range m.c.sortedWorkloads() {
-			if r := m.c.objects.request(w.key).DeepCopy(); r != nil && request.ManualWaits(r) {
+			if r := m.c.objects.request(w.key).DeepCopy(); r != nil && stored.WishWaits(r) {
 				m.judge.tell("the restart of %s is withdrawn", w.key)
 				r.Generation++
 				r.Spec.Manual = nil

@@ -112,10 +112,14 @@ var _ = Describe("A partitioned StatefulSet", func() {
 		first := stampOf(ctx, w)
 		Expect(stamps()).To(Equal(map[string]string{"web-0": "", "web-1": "", "web-2": first}))
 		restarted(ctx, 1, w)
+		Expect(shows(ctx, "wait", "sts/web", "-n", namespace)).
+			To(Equal("statefulset/web: the restart is complete and every Pod above the partition carries the change\n"))
+		Expect(complains(ctx, w, "--strict")).To(ContainSubstring("above the partition"))
 
 		change(ctx, w, func(s *appsv1.StatefulSet) { s.Spec.UpdateStrategy.RollingUpdate.Partition = ptr.To[int32](0) })
 		rolledOut(ctx, w)
 		Expect(stamps()).To(Equal(map[string]string{"web-0": first, "web-1": first, "web-2": first}))
+		shows(ctx, "wait", "sts/web", "-n", namespace, "--strict")
 		barrier(ctx, namespace)
 		restarted(ctx, 1, w)
 	}, NodeTimeout(patience*2))

@@ -145,6 +145,12 @@ var _ = Describe("A rollout that is slow or stuck", startsFirst, func() {
 		found := existingRequest(ctx, w)
 		ready := meta.FindStatusCondition(found.Status.Conditions, v1alpha1.ConditionReady)
 		Expect(ready.Message).To(ContainSubstring("not ready (" + added[0].Name + ")"))
+		pipeline := member(ctx, namespace, "pipeline", "kick-restart") // It may not read nodes.
+		for _, user := range [][]string{nil, pipeline} {
+			wait := slices.Concat([]string{"wait", "ds/log", "-n", namespace}, user)
+			Expect(shows(ctx, wait...)).To(HaveSuffix("daemonset/log: " + ready.Message + "\n"))
+			Expect(complains(ctx, w, append(user, "--strict")...)).To(ContainSubstring(ready.Message))
+		}
 		rewrite(ctx, source, "3")
 		stampedAgain(ctx, w, first)
 

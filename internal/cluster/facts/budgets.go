@@ -8,9 +8,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/request"
 )
 
 // Budgets serves the PodDisruptionBudgets of a namespace.
@@ -19,14 +19,14 @@ type Budgets interface {
 }
 
 // BudgetsOf returns the budgets that select the Pods of a workload, by name. Budgets that may not be listed count as absent.
-func (s *Scopes) BudgetsOf(ctx context.Context, w *workload.Workload) (request.Budgets, error) {
+func (s *Scopes) BudgetsOf(ctx context.Context, w *workload.Workload) (assess.Budgets, error) {
 	all, err := s.Budgets.In(ctx, w.Key.Namespace)
 	if apierrors.IsForbidden(err) {
-		return request.Budgets{Forbidden: true}, nil
+		return assess.Budgets{Forbidden: true}, nil
 	}
 	own := slices.DeleteFunc(all, func(b disruption.Budget) bool { return !b.Selector.Matches(w.PodLabels()) })
 	slices.SortFunc(own, func(a, b disruption.Budget) int { return strings.Compare(a.Name, b.Name) })
-	return request.Budgets{Selecting: own}, err
+	return assess.Budgets{Selecting: own}, err
 }
 
 // ClaimOf returns what a restart of the workload counts against.

@@ -13,11 +13,11 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/observation"
-	"github.com/kick-dev/kick/internal/core/request"
 )
 
 // Owners knows what Argo CD and Flux say about workloads.
@@ -47,7 +47,7 @@ type Gathering struct {
 	// Workload as it was last read.
 	Workload *workload.Workload
 	// Facts gathered so far.
-	Facts request.Facts
+	Facts assess.Facts
 	// Sighting and Notes may be set before the first facts are gathered.
 	Sighting Sighting
 	Notes    Notes
@@ -77,6 +77,7 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 		g.Facts.ProgressedAt = g.Now().Add(-g.Local.Since(g.Sighting.progressedAt))
 	}
 	g.Facts.Evidence = freshness.Evidence{CreatedAt: created, Rollout: g.Workload.Rollout(), Preceding: freshness.Changes{}}
+	g.Facts.Evidence.Earlier = g.Notes.earlier(g.Workload.Version())
 	if created.Before(g.Since) {
 		g.Facts.Evidence.NoneOlder = created
 	}
@@ -95,11 +96,8 @@ func (g *Gathering) ForRequest(ctx context.Context, present *v1alpha1.KickReques
 	g.AskOwners(ctx)
 	g.Facts.RequestGeneration, g.Facts.Manual = present.Generation, present.Spec.Manual
 	// The caches of GitOps objects are not in step with the cache of workloads.
-	g.trustsCache = !request.Unsettled(&present.Status, g.Workload.Stamp()) && len(g.Facts.Scope.Providers()) == 0
+	g.trustsCache = !assess.Unsettled(&present.Status, g.Workload.Stamp()) && len(g.Facts.Scope.Providers()) == 0
 	evidence := &g.Facts.Evidence
-	if g.Notes.version == g.Workload.Version() {
-		evidence.Earlier = g.Notes.finding
-	}
 	if rested := g.rested(); rested > 0 && evidence.Rollout.Complete && evidence.Rollout.Available {
 		evidence.RunsSince = g.Now().Add(-rested)
 	}
@@ -115,16 +113,16 @@ func (g *Gathering) rested() time.Duration {
 }
 
 // Supply reads a fact that the decision lacks. The caller answers NeedRoom and NeedPeers itself.
-func (g *Gathering) Supply(ctx context.Context, need request.Need) (err error) {
+func (g *Gathering) Supply(ctx context.Context, need assess.Need) (err error) {
 	evidence := &g.Facts.Evidence
 	switch need {
-	case request.NeedLive:
+	case assess.NeedLive:
 		err = g.supplyLive(ctx)
-	case request.NeedRevision:
+	case assess.NeedRevision:
 		evidence.Revision, err = g.inspection.Revision(ctx)
 		evidence.RevisionRead = err == nil
 		g.Notes.generation, g.Notes.revision = g.Workload.Generation(), evidence.Revision
-	case request.NeedPods:
+	case assess.NeedPods:
 		// A lagging list is quicker and can show that a Pod is stale. The decision asks again before it calls all Pods fresh.
 		list := g.inspection.Pods
 		if evidence.PodsLate = !evidence.PodsRead && g.rested() > 0; evidence.PodsLate {
@@ -132,20 +130,20 @@ func (g *Gathering) Supply(ctx context.Context, need request.Need) (err error) {
 		}
 		evidence.Pods, err = list(ctx)
 		evidence.PodsRead = err == nil
-	case request.NeedStragglers:
+	case assess.NeedStragglers:
 		g.Facts.Stragglers, err = g.inspection.Stragglers(ctx, evidence.Revision)
-	case request.NeedObstacle:
+	case assess.NeedObstacle:
 		g.Facts.Obstacle.Text, err = g.inspection.Obstacle(ctx, g.Now())
 		g.Facts.Obstacle.Asked = err == nil
-	case request.NeedBudgetPods:
+	case assess.NeedBudgetPods:
 		err = g.supplyBudgetPods(ctx)
-	case request.NeedNothing, request.NeedRoom, request.NeedPeers:
+	case assess.NeedNothing, assess.NeedRoom, assess.NeedPeers:
 	}
 	return err
 }
 
 // PodsVersion is the version of the last list of Pods, from which a watch can go on.
-func (g *Gathering) PodsVersion() string { return g.inspection.PodsVersion() }
+func (g *Gathering) PodsVersion() string { return g.inspection.PodsVersion }
 
 // supplyLive reads the workload and its owner from the API server, unless the cache will do. Evidence about the cached workload
 // stays valid if the spec is the same.
@@ -192,11 +190,7 @@ func (g *Gathering) AskOwners(ctx context.Context) {
 
 // observeSources takes the records of the sources in the workload's scope.
 func (g *Gathering) observeSources(ctx context.Context) error {
-	g.Facts.Observed = request.Observed{
-		Changes: freshness.Changes{}, Debuts: map[deps.Source]*observation.Debut{},
-		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{},
-		Returned: map[deps.Source]*observation.Return{}, Renewals: map[deps.Source][]observation.Certificate{},
-	}
+	g.Facts.Observed = newObserved()
 	if !g.Facts.Scope.Managed() {
 		return nil
 	}
@@ -232,20 +226,18 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 	} else if lacks := record.Lacks(reference); lacks != "" {
 		observed.Missing = append(observed.Missing, fmt.Sprintf("the key %s of the %s %s", lacks, name.Kind, name.Name))
 	}
-	changedAt, keys := ChangeFor(g.Facts.Scope, reference, metadata, record)
-	if changedAt.IsZero() {
-		return
-	}
-	observed.Changes[name], observed.Keys[name], observed.Writers[name] = changedAt, keys, source.Writers(metadata)
-	observed.Renewals[name] = record.Renewals(reference)
-	if returned := returnFor(g.Facts.Scope, reference, metadata, record); returned != nil {
-		observed.Returned[name] = returned
-	}
-	observed.Debuts[name] = record.Debut(changedAt)
-	if record.Reborn {
-		observed.Reborn = append(observed.Reborn, name)
-	}
+	reading, keys := readingOf(g.Facts.Scope, reference, metadata, record)
+	reading.addTo(observed)
+	observed.Keys[name], observed.Writers[name], observed.Renewals[name] = keys, source.Writers(metadata), record.Renewals(reference)
 	if g.Sighting.follows(record.ResourceVersion, g.Workload) {
-		g.Facts.Evidence.Preceding[name] = changedAt
+		g.Facts.Evidence.Preceding[name] = reading.ChangedAt
+	}
+}
+
+func newObserved() assess.Observed {
+	return assess.Observed{
+		Changes: freshness.Changes{}, Debuts: map[deps.Source]*observation.Debut{},
+		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{},
+		Returned: map[deps.Source]*observation.Return{}, Renewals: map[deps.Source][]observation.Certificate{},
 	}
 }

@@ -21,8 +21,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/budget"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/gitops"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -76,7 +76,7 @@ func TestOnlyAWorkloadAtRestIsJudgedFromCaches(t *testing.T) {
 				t.Errorf("the Pods run since %s, want for %s", since, tc.running)
 			}
 			for i, want := range []bool{tc.running > 0, false} {
-				if err := g.Supply(t.Context(), request.NeedPods); err != nil || lagging != want || g.Facts.Evidence.PodsLate != want {
+				if err := g.Supply(t.Context(), assess.NeedPods); err != nil || lagging != want || g.Facts.Evidence.PodsLate != want {
 					t.Errorf("list %d may lag: %t, is marked so: %t, want %t (%v)", i+1, lagging, g.Facts.Evidence.PodsLate, want, err)
 				}
 			}
@@ -116,7 +116,7 @@ func TestARevisionThatIsMadeLateIsLookedForUntilItIsThere(t *testing.T) {
 		if remembered := g.Facts.Evidence.RevisionRead; remembered != (step.made == "app:3") {
 			t.Errorf("with the ReplicaSet of %s the revision is known without a look: %t", step.made, remembered)
 		}
-		if err := g.Supply(t.Context(), request.NeedRevision); err != nil {
+		if err := g.Supply(t.Context(), assess.NeedRevision); err != nil {
 			t.Fatal(err)
 		}
 		if got := cmp.Or(g.Facts.Evidence.Revision, &rollout.Revision{}).Name; got != step.want {

@@ -50,23 +50,17 @@ func (n *Notes) awaitsRead(name deps.Source, shown, recorded string, now time.Ti
 	return true
 }
 
-// NoteStale keeps a finding of stale Pods until the workload changes. A request then waits at a closed gate without listing Pods.
-func (g *Gathering) NoteStale(finding freshness.Finding) {
-	if len(finding.Lacked) > 0 {
+// Note keeps a judgement of the Pods. A request then waits at a closed gate, and a fresh workload rests, without a list of Pods.
+func (g *Gathering) Note(finding freshness.Finding) {
+	if len(finding.Asked) > 0 {
 		g.Notes.version, g.Notes.finding = g.Workload.Version(), finding
 	}
 }
 
-// NoteFresh keeps the finding that the Pods of a complete rollout carry all changes. Under a partition only the template was judged,
-// and the template may go back to an older one.
-func (g *Gathering) NoteFresh() {
-	if state := g.Facts.Evidence.Rollout; state.Complete && !state.Partial {
-		g.Notes.version, g.Notes.finding = g.Workload.Version(), freshness.Finding{Asked: g.Facts.Changes}
+// earlier returns the last judgement of the Pods, as far as it still holds. Stale Pods may go whenever the workload changes.
+func (n *Notes) earlier(version string) freshness.Finding {
+	if len(n.finding.Lacked) > 0 && n.version != version {
+		return freshness.Finding{}
 	}
-}
-
-// KnownFresh reports whether the Pods were found to carry all changes before. Pods only ever get fresher.
-func (g *Gathering) KnownFresh() bool {
-	found := g.Notes.finding
-	return len(found.Lacked) == 0 && len(g.Facts.Changes.Without(freshness.Coverage{Changes: found.Asked})) == 0
+	return n.finding
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 func TestARestartWaitsForTheVersionThatItMetFirst(t *testing.T) {
@@ -43,13 +42,12 @@ func TestARestartWaitsForTheVersionThatItMetFirst(t *testing.T) {
 	}
 }
 
-// A canary above the partition is newer than the change, and the other Pods are not. They stay if the canary is given up.
-func TestFreshPodsStayFreshUnlessAPartitionKeepsOlderOnes(t *testing.T) {
-	for state, lasts := range map[rollout.State]bool{{Complete: true}: true, {Complete: true, Partial: true}: false, {}: false} {
-		g := (&Gatherer{}).Begin(deployment(t, "web", "1", 4))
-		g.Facts.Changes, g.Facts.Evidence.Rollout = freshness.Changes{{Name: "db"}: time.Unix(60, 0)}, state
-		if g.NoteFresh(); g.KnownFresh() != lasts {
-			t.Errorf("%+v: known to be fresh: %t", state, !lasts)
+func TestOnlyAFindingOfFreshPodsOutlastsAChangeOfTheWorkload(t *testing.T) {
+	changes := freshness.Changes{{Name: "db"}: time.Unix(1, 0)}
+	for _, finding := range []freshness.Finding{{Asked: changes}, {Asked: changes, Lacked: changes}} {
+		notes := Notes{version: "7", finding: finding}
+		if len(notes.earlier("7").Asked) == 0 || (len(notes.earlier("8").Asked) > 0) != (finding.Lacked == nil) {
+			t.Errorf("%+v is kept as %+v", finding, notes.earlier("8"))
 		}
 	}
 }

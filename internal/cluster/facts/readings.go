@@ -4,12 +4,15 @@ import (
 	"context"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // Reading says how far KICK has read a source. It holds nothing that is derived from content.
@@ -47,12 +50,41 @@ func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading,
 		}
 		reading := Reading{Source: key.Source, Written: metadata.ResourceVersion}
 		if record := s.Records.Get(key); record != nil {
-			reading.ChangedAt, _ = ChangeFor(scope, reference, metadata, record)
-			reading.Returned = returnFor(scope, reference, metadata, record)
-			reading.Read, reading.Debut, reading.Reborn = record.ResourceVersion, record.Debut(reading.ChangedAt), record.Reborn
-			reading.Appeared = reading.Debut != nil && reading.Debut.Source
+			reading, _ = readingOf(scope, reference, metadata, record)
 		}
 		readings = append(readings, reading)
 	}
 	return readings, nil
+}
+
+// readingOf also returns the change times of the consumed keys, if only those count.
+func readingOf(
+	scope policy.Scope, reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record,
+) (reading Reading, keys map[string]time.Time) {
+	reading = Reading{Source: reference.Source, Written: metadata.ResourceVersion, Read: record.ResourceVersion, Reborn: record.Reborn}
+	reading.ChangedAt, keys = ChangeFor(scope, reference, metadata, record)
+	reference.Whole = keys == nil
+	reading.Returned, reading.Debut = record.Returned(reference), record.Debut(reading.ChangedAt)
+	reading.Appeared = reading.Debut != nil && reading.Debut.Source
+	return reading, keys
+}
+
+// addTo notes the change of a source, if one concerns the workload.
+func (r Reading) addTo(observed *assess.Observed) {
+	if r.ChangedAt.IsZero() {
+		return
+	}
+	observed.Changes[r.Source], observed.Debuts[r.Source], observed.Returned[r.Source] = r.ChangedAt, r.Debut, r.Returned
+	if r.Reborn {
+		observed.Reborn = append(observed.Reborn, r.Source)
+	}
+}
+
+// ObservedIn returns the changes that readings show.
+func ObservedIn(readings []Reading) *assess.Observed {
+	observed := newObserved()
+	for _, reading := range readings {
+		reading.addTo(&observed)
+	}
+	return &observed
 }

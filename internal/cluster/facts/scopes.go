@@ -66,14 +66,6 @@ func ChangeFor(
 	return record.ChangedAt, nil
 }
 
-// returnFor is nil unless that change only brought back earlier content.
-func returnFor(
-	scope policy.Scope, reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record,
-) *observation.Return {
-	reference.Whole = reference.Whole || !scope.ByKey(labels.Set(metadata.Labels))
-	return record.Returned(reference)
-}
-
 // Consumers returns the workloads that consume a source and have a policy that covers it.
 func (s *Scopes) Consumers(ctx context.Context, key source.Key, sourceLabels labels.Set) ([]Consumer, error) {
 	policies, err := s.Policies(ctx, key.Namespace)

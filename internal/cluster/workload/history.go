@@ -40,18 +40,12 @@ func (i *Inspection) replicaSetStamps(ctx context.Context, annotation string) ([
 // recorded reads the annotations of the Pod template from the data of a ControllerRevision, which is a patch in JSON.
 func recorded(data []byte) map[string]string {
 	var patch struct {
-		Spec struct {
-			Template struct {
-				Metadata struct {
-					Annotations map[string]string `json:"annotations"`
-				} `json:"metadata"`
-			} `json:"template"`
-		} `json:"spec"`
+		Spec struct{ Template metav1.PartialObjectMetadata }
 	}
 	if err := json.Unmarshal(data, &patch); err != nil {
 		return nil
 	}
-	return patch.Spec.Template.Metadata.Annotations
+	return patch.Spec.Template.Annotations
 }
 
 func appendStamp(stamps []string, annotation string, annotations map[string]string) []string {

@@ -22,7 +22,8 @@ type Inspection struct {
 	workload    *Workload
 	replicaSets []appsv1.ReplicaSet
 	listed      bool
-	podsVersion string
+	// PodsVersion is the version of the last list of the workload's Pods.
+	PodsVersion string
 }
 
 // Inspect begins an inspection.
@@ -95,9 +96,6 @@ func (i *Inspection) pods(ctx context.Context, options ...client.ListOption) ([]
 	return pods, nil
 }
 
-// PodsVersion is the version of the last list of the workload's Pods, empty before the first.
-func (i *Inspection) PodsVersion() string { return i.podsVersion }
-
 // PodsUnder lists the Pods that a budget selects, except those that are shutting down.
 func (i *Inspection) PodsUnder(ctx context.Context, budget disruption.Budget) ([]disruption.Pod, error) {
 	var list corev1.PodList
@@ -124,7 +122,7 @@ func (i *Inspection) owned(ctx context.Context, options ...client.ListOption) ([
 	if err := i.list(ctx, &list, options...); err != nil {
 		return nil, err
 	}
-	i.podsVersion = list.ResourceVersion
+	i.PodsVersion = list.ResourceVersion
 	owned := list.Items[:0]
 	for j := range list.Items {
 		mine, err := i.owns(ctx, &list.Items[j])

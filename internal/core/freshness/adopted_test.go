@@ -18,7 +18,7 @@ func TestARecreatedWorkloadMayHaveAdoptedOlderPods(t *testing.T) {
 	want := freshness.Verdict{Outcome: freshness.Stale, Stale: changes}
 	for name, state := range map[string]rollout.State{
 		"all of the present template": {Complete: true},
-		"replaced by hand":            {Complete: true, Manual: true},
+		"replaced by hand":            {Complete: true, OnDelete: true},
 		"kept by a partition":         {Complete: true, Partial: true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,11 +1,5 @@
 package freshness
 
-import (
-	"time"
-
-	"github.com/kick-dev/kick/internal/core/deps"
-)
-
 // Finding is the result of judging the Pods, kept for the next judgement. It is valid until the workload changes. The status
 // of a workload changes whenever Pods are created, deleted or become ready.
 type Finding struct {
@@ -13,6 +7,11 @@ type Finding struct {
 	Asked Changes
 	// Lacked are the judged changes that some Pod does not provably carry.
 	Lacked Changes
+}
+
+// Carries reports whether the Pods were found to carry all of the changes.
+func (f Finding) Carries(changes Changes) bool {
+	return len(f.Lacked) == 0 && len(changes.Without(Coverage{Changes: f.Asked})) == 0
 }
 
 // lacked returns the changes that Pods still lack, or nil unless the finding answers for every change. A Pod that lacks a
@@ -32,11 +31,8 @@ func (f Finding) lacked(changes Changes) Changes {
 	return lacked
 }
 
-// isNew reports whether a change came after the finding.
-func (f Finding) isNew(source deps.Source, at time.Time) bool { return at.After(f.Asked[source]) }
-
 // JudgePods judges the Pods and ignores the proofs of the template, because Pods of older templates may still run.
 func JudgePods(changes Changes, evidence Evidence) Verdict {
-	evidence.Carried, evidence.Rollout.Manual = Coverage{}, true
+	evidence.Carried, evidence.Rollout.OnDelete = Coverage{}, true
 	return Judge(changes, evidence)
 }

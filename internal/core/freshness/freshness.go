@@ -97,6 +97,8 @@ type Evidence struct {
 	// Settled is true if no restart is open for the changes, because KICK judged them when they came. The order within a
 	// second is no longer known, so a change in the second of a Pod's arrival counts as carried.
 	Settled bool
+	// Judged are the changes for which a request has ended well. A container that has started since never saw their gaps.
+	Judged Coverage
 	// Carried are the changes that the present template's stamp is known to cover. It is set only when KICK issued the
 	// stamp that the template carries: any other stamp proves nothing.
 	Carried Coverage
@@ -169,11 +171,11 @@ func Judge(changes Changes, evidence Evidence) Verdict {
 func judgePods(changes, open Changes, evidence Evidence) Verdict {
 	switch lacked := evidence.Earlier.lacked(open); {
 	case evidence.PodsRead:
-	case evidence.anyReturned(open) && !maps.EqualFunc(evidence.Earlier.Asked, changes, time.Time.Equal):
+	case anyOf(open, evidence.Returned) && !maps.EqualFunc(evidence.Earlier.Asked, changes, time.Time.Equal):
 		return Verdict{Outcome: NeedsPods} // Pods from before such a change may carry it.
 	case evidence.ranBefore(open):
 		return Verdict{Outcome: Stale, Stale: open}
-	case evidence.anyDebut(lacked.filter(evidence.Earlier.isNew)):
+	case anyOf(lacked.Without(Coverage{Changes: evidence.Earlier.Asked}), evidence.Debuts):
 		return Verdict{Outcome: NeedsPods} // A Pod that lacked an earlier change may have waited for this one.
 	case len(lacked) > 0:
 		return Verdict{Outcome: Stale, Stale: lacked, Recalled: true}
@@ -223,28 +225,25 @@ func Lingering(changes Changes, evidence Evidence) []Pod {
 // ranBefore reports whether some Pod provably ran before each of the changes. With mixed templates that proves nothing,
 // because that Pod may read none of the sources.
 func (e Evidence) ranBefore(changes Changes) bool {
-	return e.allOfRevision() && !e.anyReturned(changes) && !e.RunsSince.IsZero() && len(changes.After(e.RunsSince)) == len(changes)
+	return e.allOfRevision() && !anyOf(changes, e.Returned) && !e.RunsSince.IsZero() && len(changes.After(e.RunsSince)) == len(changes)
 }
 
-func (e Evidence) anyReturned(changes Changes) bool {
-	return len(changes.filter(func(source deps.Source, _ time.Time) bool { return e.Returned[source] != nil })) > 0
-}
-
-func (e Evidence) anyDebut(changes Changes) bool {
-	return len(changes.filter(func(source deps.Source, _ time.Time) bool { return e.Debuts[source] != nil })) > 0
+// anyOf reports whether a table has an entry for the source of some change.
+func anyOf[T any](changes Changes, table map[deps.Source]*T) bool {
+	return len(changes.filter(func(source deps.Source, _ time.Time) bool { return table[source] != nil })) > 0
 }
 
 // change is one change of a source, with the evidence that concerns it.
 type change struct {
-	source   deps.Source
-	at       time.Time
-	settled  bool
-	debut    *observation.Debut
-	returned *observation.Return
+	source          deps.Source
+	at              time.Time
+	settled, judged bool
+	debut           *observation.Debut
+	returned        *observation.Return
 }
 
 func (e Evidence) change(source deps.Source, at time.Time) change {
-	return change{source: source, at: at, settled: e.Settled, debut: e.Debuts[source], returned: e.returned(source)}
+	return change{source, at, e.Settled, e.Judged.covers(source, at), e.Debuts[source], e.returned(source)}
 }
 
 // returned describes the content that came back after a gap, nil for a source that changed otherwise. Its date is left out if the

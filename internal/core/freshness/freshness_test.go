@@ -139,7 +139,7 @@ func TestJudge(t *testing.T) {
 		"OnDelete makes the revision no evidence": {
 			changes: freshness.Changes{db: at(5)},
 			evidence: evidence(pods(pod(1)), func(e *freshness.Evidence) {
-				e.Rollout.Manual = true
+				e.Rollout.OnDelete = true
 			}),
 			want: freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{db: at(5)}},
 		},

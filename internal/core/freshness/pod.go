@@ -34,7 +34,8 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 		return Pod{}, false
 	}
 	evidence := Pod{
-		Name: pod.Name, CreatedAt: pod.CreationTimestamp.Time, ArrivedAt: arrival(pod), Fetches: deps.Fetches(&pod.Spec), Failing: fails(pod),
+		Name: pod.Name, CreatedAt: pod.CreationTimestamp.Time, ArrivedAt: arrival(pod),
+		Fetches: deps.Fetches(&pod.Spec), Failing: fails(pod),
 	}
 	evidence.Runs = runsOf(pod, evidence.ArrivedAt)
 	if pod.DeletionTimestamp != nil {
@@ -111,6 +112,6 @@ func (p *Pod) undisturbed(change change, arrived time.Time, fetches []deps.Refer
 	back := change.returned
 	return back != nil && !back.ContentAt.After(arrived) && !slices.ContainsFunc(fetches, func(fetch deps.Reference) bool {
 		last, running := p.Runs.lastStart(fetch.Readers)
-		return !running || back.Missed(arrived, last.Add(time.Second))
+		return !change.judged && (!running || back.Missed(arrived, last.Add(time.Second)))
 	})
 }

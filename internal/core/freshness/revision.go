@@ -8,7 +8,7 @@ import (
 )
 
 // allOfRevision reports whether all Pods are of the present revision once the rollout is complete.
-func (e Evidence) allOfRevision() bool { return !e.Rollout.Partial && !e.Rollout.Manual }
+func (e Evidence) allOfRevision() bool { return !e.Rollout.Partial && !e.Rollout.OnDelete }
 
 // predates reports whether the present revision is known to be older than each of the changes, beyond the precision of the
 // API server's dates: then it cannot prove that they are carried.

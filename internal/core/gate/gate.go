@@ -52,6 +52,10 @@ type Block struct {
 	Message string
 	// OpensAt is when the gate opens, RFC 3339 in the time zone of the window that decides it; empty if not known.
 	OpensAt string
+	// EndsAt is the end of a quiet period or an interval, RFC 3339 in UTC; empty for other waits.
+	EndsAt string
+	// Overridable is true if an override passes the link.
+	Overridable bool
 	// RecheckAt is when to ask again if nothing happens before; zero for no need.
 	RecheckAt time.Time
 	// ForCertificate is true if OpensAt comes from schedule.expiry.
@@ -87,22 +91,26 @@ const (
 // check is one link of the chain: it returns nil to allow.
 type check func(Input) *Block
 
+// passable marks a link that an override passes.
+const passable, binding = true, false
+
 var chain = []struct {
 	name Name
 	check
+	passable bool
 }{
-	{LinkSuspend, suspended},
-	{LinkDryRun, dryRun},
-	{LinkSchedule, windows},
-	{LinkMissing, missingSource},
-	{LinkOwner, owner},
-	{LinkSyncWindows, syncWindows},
-	{LinkSync, inSync},
-	{LinkQuiet, quiet},
-	{LinkMinInterval, minInterval},
-	{LinkBudget, budget},
-	{LinkCanary, canaries},
-	{LinkConcurrency, concurrency},
+	{LinkSuspend, suspended, binding},
+	{LinkDryRun, dryRun, binding},
+	{LinkSchedule, windows, passable},
+	{LinkMissing, missingSource, binding},
+	{LinkOwner, owner, passable},
+	{LinkSyncWindows, syncWindows, passable},
+	{LinkSync, inSync, passable},
+	{LinkQuiet, quiet, binding},
+	{LinkMinInterval, minInterval, binding},
+	{LinkBudget, budget, passable},
+	{LinkCanary, canaries, passable},
+	{LinkConcurrency, concurrency, binding},
 }
 
 // Link is the answer of one link of the chain.
@@ -110,13 +118,19 @@ type Link struct {
 	Name Name
 	// Block says why the link holds the restart back. It is nil if the link allows the restart.
 	Block *Block
+	// Overridden is true if only an override opens the link.
+	Overridden bool
 }
 
 // Links asks the whole chain.
 func Links(input Input) []Link {
 	links := make([]Link, len(chain))
 	for i, link := range chain {
-		links[i] = Link{Name: link.name, Block: link.check(input)}
+		block := link.check(input)
+		links[i] = Link{Name: link.name, Overridden: block != nil && link.passable && input.Override}
+		if block != nil && !links[i].Overridden {
+			links[i].Block, block.Overridable = block, link.passable
+		}
 	}
 	return links
 }
@@ -195,4 +209,23 @@ func concurrency(input Input) *Block {
 		Message:   input.Full,
 		transient: true,
 	}
+}
+
+// holders names the policies for whose sake a link blocks, each with its kind. A link that blocks under no policy at all has none.
+func holders(link check, input Input) []string {
+	under := func(policies ...policy.Policy) bool {
+		alone := input
+		alone.Scope = policy.Scope{Policies: policies}
+		return link(alone) != nil
+	}
+	if under() {
+		return nil
+	}
+	var names []string
+	for _, p := range input.Scope.Policies {
+		if under(p) {
+			names = append(names, p.Reference())
+		}
+	}
+	return names
 }

@@ -49,9 +49,6 @@ func inSync(input Input) *Block {
 
 // ask puts a question to the tool of each policy, and returns the first hold.
 func (i Input) ask(question func(policy.Policy, *gitops.Facts) *gitops.Hold) *Block {
-	if i.Override {
-		return nil
-	}
 	for _, p := range i.Scope.Policies {
 		if p.Provider == v1alpha1.ProviderNone {
 			continue

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
@@ -127,5 +128,25 @@ func TestNextStreak(t *testing.T) {
 				t.Errorf("streak %d, want %d", got, tc.want)
 			}
 		})
+	}
+}
+
+func TestALinkSaysWhetherAnOverridePassesIt(t *testing.T) {
+	input := gate.Input{
+		Stale: true, Missing: []string{"the Secret db"}, Scope: policy.Scope{Policies: []policy.Policy{{Name: "all", Canaries: 1, Provider: v1alpha1.ProviderNone}}},
+		Canaries: canary.Verdict{Awaited: []canary.Peer{{State: canary.Trying}}},
+	}
+	overridden := input
+	overridden.Override = true
+	passable := map[string]bool{}
+	for i, link := range gate.Links(input) {
+		if link.Block != nil {
+			if passable[link.Block.Reason] = link.Block.Overridable; link.Block.Overridable != gate.Links(overridden)[i].Overridden {
+				t.Errorf("an override does not do to %s what the link says", link.Name)
+			}
+		}
+	}
+	if len(passable) != 2 || !passable[v1alpha1.ReasonAwaitingCanary] || passable[v1alpha1.ReasonMissingSource] {
+		t.Errorf("an override passes %v", passable)
 	}
 }

@@ -16,3 +16,16 @@ func Earliest(a, b time.Time) time.Time {
 	}
 	return a
 }
+
+// clockDifference is by how much the clock that wrote a time may be ahead of this one.
+const clockDifference = time.Minute
+
+// Plausible returns the latest of some times that are not far in the future, the zero time for none.
+func Plausible(now time.Time, times ...time.Time) (latest time.Time) {
+	for _, at := range times {
+		if !at.After(now.Add(clockDifference)) {
+			latest = Latest(latest, at)
+		}
+	}
+	return latest
+}

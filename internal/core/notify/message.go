@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // Message is an event, encoded for a receiver.
@@ -103,16 +104,12 @@ func sentence(event Event) string {
 
 func causeNames(event Event) string {
 	var names []string
-	for _, cause := range event.Causes[:min(len(event.Causes), maxNamed)] {
+	for _, cause := range event.Causes {
 		if cause.Kind == v1alpha1.Manual {
 			names = append(names, "a request by "+cause.Name)
 			continue
 		}
 		names = append(names, fmt.Sprintf("%s %s", cause.Kind, cause.Name))
 	}
-	text := strings.Join(names, ", ")
-	if more := len(event.Causes) - len(names) + int(event.CausesOmitted); more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return words.First(maxNamed, names, int(event.CausesOmitted))
 }

@@ -170,3 +170,21 @@ func (r Record) Lacks(reference deps.Reference) string {
 	}
 	return ""
 }
+
+// Debut describes the change at changedAt. It is nil if all that the change wrote had an earlier value on record. So a source that
+// was deleted and recreated with other content has no debut.
+func (r Record) Debut(changedAt time.Time) *Debut {
+	debut := Debut{Source: changedAt.Equal(r.CreatedAt)}
+	if r.CreatedAt.IsZero() {
+		debut.Source = changedAt.Equal(changedAt.Truncate(time.Second)) // Only first sights are dated in whole seconds.
+	}
+	for _, key := range r.Keys {
+		if key.Added && key.ChangedAt.Equal(changedAt) {
+			debut.Keys = append(debut.Keys, key.Name)
+		}
+	}
+	if !debut.Source && len(debut.Keys) == 0 {
+		return nil
+	}
+	return &debut
+}

@@ -27,7 +27,7 @@ func TestExplainAsksTheGateAboutTheTemplateOfAStuckRollout(t *testing.T) {
 	facts := w.facts
 	facts.Evidence.Revision, facts.Evidence.RevisionRead = w.readRevision(), true
 	facts.Evidence.PodsRead = true
-	for _, link := range request.Explain(w.status, facts, w.settings, w.now).Gate {
+	for _, link := range request.Explain(&w.status, facts, w.settings, w.now).Gate {
 		if link.Name == gate.LinkMissing && (link.Block == nil || link.Block.Reason != v1alpha1.ReasonMissingSource) {
 			t.Errorf("the link is shown as %+v", link.Block)
 		}

@@ -40,13 +40,13 @@ func TestRolloutsThatDoNotComplete(t *testing.T) {
 	t.Run("one whose Pods are replaced by hand takes as long as it takes", func(t *testing.T) {
 		w := newWorld(t)
 		w.kick()
-		w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+		w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 		w.decide()
 		w.pass(3600)
 		w.facts.Evidence.Rollout.Complete = false // somebody has deleted a Pod
 		w.decide()
 		w.complete()
-		w.facts.Evidence.Rollout.Manual = true
+		w.facts.Evidence.Rollout.OnDelete = true
 		w.decide()
 		w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded")
 	})
@@ -175,9 +175,9 @@ func TestASlowRolloutOfSomebodyElseIsNoFailedRestart(t *testing.T) {
 // With update strategy OnDelete somebody replaces the last Pod by hand just when the window opens.
 func TestPodsReplacedByHandAreNoFailedRestart(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout.Manual = true
+	w.facts.Evidence.Rollout.OnDelete = true
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Manual: true, Complete: true}
+	w.facts.Evidence.Rollout = rollout.State{OnDelete: true, Complete: true}
 	w.decide()
 	w.pass(60)
 	w.startPods(w.now.Sub(noon).Truncate(time.Second).Seconds())
@@ -188,10 +188,10 @@ func TestPodsReplacedByHandAreNoFailedRestart(t *testing.T) {
 	w.decide()
 	w.pass(60)
 	w.startPods(w.now.Sub(noon).Truncate(time.Second).Seconds())
-	w.facts.Evidence.Rollout = rollout.State{Manual: true, Message: "2 of 3 replicas exist"}
+	w.facts.Evidence.Rollout = rollout.State{OnDelete: true, Message: "2 of 3 replicas exist"}
 	w.manage(false)
 	w.decide()
-	w.facts.Evidence.Rollout = rollout.State{Manual: true, Complete: true}
+	w.facts.Evidence.Rollout = rollout.State{OnDelete: true, Complete: true}
 	w.pass(5)
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded", "WaitingForGate/OutsideSchedule",

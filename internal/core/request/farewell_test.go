@@ -8,10 +8,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // replaceOne ends a rollout while a Pod that started at a time still shuts down, with a grace of so many seconds.
@@ -34,8 +36,8 @@ func TestARestartHasNotSucceededWhileAnOldPodShutsDown(t *testing.T) {
 	w.pass(5)
 	w.replaceOne(1, 300)
 	step := w.decide()
-	if !strings.Contains(w.message(), "shutting down: 1") || !request.Restarting(&w.status) {
-		t.Errorf("says %q, and takes a place under the limits: %t", w.message(), request.Restarting(&w.status))
+	if !strings.Contains(w.message(), "shutting down: 1") || !stored.Restarting(&w.status) {
+		t.Errorf("says %q, and takes a place under the limits: %t", w.message(), stored.Restarting(&w.status))
 	}
 	for looks := 1; step.Departing == ""; looks++ {
 		if !step.RecheckAt.After(w.now) || looks > 3 {
@@ -95,29 +97,29 @@ func TestPodsThatTheWorkloadSaysAreLeavingAreListedOnlyIfTheyTakeLong(t *testing
 	w.pass(5)
 	w.replaceOne(1, 300)
 	w.facts.Evidence.Rollout = rollout.State{Complete: true, Leaving: true}
-	next := func() request.Need { return request.Next(w.status, w.facts, settings, w.now).Need }
-	if need := next(); need != request.NeedNothing {
+	next := func() assess.Need { return request.Next(w.status, w.facts, settings, w.now).Need }
+	if need := next(); need != assess.NeedNothing {
 		t.Errorf("at first it asks for %v", need)
 	}
 	w.decide()
 	w.pass(5)
-	if need := next(); need != request.NeedPods {
+	if need := next(); need != assess.NeedPods {
 		t.Errorf("later it asks for %v", need)
 	}
 	w.facts.Evidence.Rollout = rollout.State{Complete: true, Alone: true}
-	if need := next(); need != request.NeedRevision {
+	if need := next(); need != assess.NeedRevision {
 		t.Errorf("once they are gone it asks for %v", need)
 	}
 }
 
 func TestPodsReplacedByHandAreSeenOffToo(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.pass(10)
 	w.replaceOne(1, 30)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
 	w.pods = w.pods[:1]
 	w.decide()

@@ -9,10 +9,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/report"
 )
@@ -24,7 +25,7 @@ type story []func(*world)
 func (s story) play(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t)
-	w.settings.HistoryTTL = request.DefaultHistoryTTL
+	w.settings.HistoryTTL = history.DefaultTTL
 	for _, step := range s {
 		step(w)
 		w.pass(5)
@@ -92,7 +93,7 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 		},
 		"a wait that needed no restart": {story{freezes, decides, completes, decides, thaws, rotates, answers}, []string{good}},
 		"a refused stamp": {story{func(w *world) {
-			w.facts.Denied = request.Denial{Stamp: w.decide().Stamp, Until: w.now.Add(time.Minute)}
+			w.facts.Denied = assess.Denial{Stamp: w.decide().Stamp, Until: w.now.Add(time.Minute)}
 		}, answers}, []string{good + "; waited 55s (RestartDenied)"}},
 		"an override whose wish is gone": {
 			story{freezes, decides, overrides, kicks, func(w *world) { w.facts.Manual = nil }, completes, decides},

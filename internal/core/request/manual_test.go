@@ -86,7 +86,7 @@ func TestAnOverrideEndsWithTheRestartItWasFor(t *testing.T) {
 			facts := w.facts
 			facts.Evidence.Revision, facts.Evidence.RevisionRead = w.readRevision(), true
 			facts.Evidence.Pods, facts.Evidence.PodsRead = w.readPods(), true
-			if request.Explain(w.status, facts, w.settings, w.now).Asked.Override {
+			if request.Explain(&w.status, facts, w.settings, w.now).Asked.Override {
 				t.Error("the gate is explained as if she overrode the next restart")
 			}
 			w.decide()

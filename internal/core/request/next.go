@@ -1,165 +1,237 @@
+// Package request takes a KickRequest one step further. Next maps the situation that assess has found to the next status and at most
+// one action. The package reads and writes nothing.
 package request
 
 import (
+	"fmt"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/history"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
-// clockGlance is the longest sleep while an instant is waited for.
-const clockGlance = time.Minute
+// Settings apply to all requests.
+type Settings struct {
+	// TTL is how long a terminal request is kept.
+	TTL time.Duration
+	// HistoryTTL is how long a terminal request that has restarted its workload is kept, if that is longer.
+	HistoryTTL time.Duration
+	// OverrideUnchecked is true where nothing checks who may override. Then nobody may.
+	OverrideUnchecked bool
+}
 
-// machine carries one decision from the stored status to the next.
-type machine struct {
-	status   v1alpha1.KickRequestStatus
-	facts    Facts
+// Step is the outcome of one decision.
+type Step struct {
+	// Need is the missing fact. The other fields are void unless it is NeedNothing.
+	Need assess.Need
+	// Status to store, where it differs from the present one.
+	Status v1alpha1.KickRequestStatus
+	// Stamp is to be written to the Pod template once Status is stored; empty for no action.
+	Stamp string
+	// Delete is true if the request has outlived its time.
+	Delete bool
+	// RecheckAt is when to decide again if nothing happens before; zero for no need.
+	RecheckAt time.Time
+	// Found is the judgement of the Pods, for Evidence.Earlier of later decisions.
+	Found freshness.Finding
+	// Claim is what the restart counts against. It is valid for NeedRoom too.
+	Claim gate.Claim
+	// Awaited are the canaries that the request waits for.
+	Awaited []canary.Peer
+	// Departing names the terminating Pod whose end calls for the next decision, empty for none.
+	Departing string
+	// Caveat is set when the request ends with a source that the kubelets may not have read again.
+	Caveat string
+}
+
+// decision holds the input of one step. It is never modified: each action returns a status of its own.
+type decision struct {
+	*assess.Assessment
+	before   *v1alpha1.KickRequestStatus
+	facts    *assess.Facts
 	settings Settings
 	now      time.Time
-	// standing describes the stored status. An end may drop the restart that it speaks of.
-	standing standing
-	// found is the judgement of the Pods, if they are stale.
-	found freshness.Finding
-	// brings are the changes that a restart would bring, once one is called for.
-	brings freshness.Changes
 }
 
-func (m *machine) run() Step {
-	if m.facts.Evidence.Rollout.Failed && !m.facts.Evidence.RevisionRead {
-		return Step{Need: NeedRevision} // It may be another template that has failed.
+// Next decides the next step of a request. The resulting status and the same facts give the same status again, so a step may be
+// repeated after any failure.
+func Next(status v1alpha1.KickRequestStatus, facts assess.Facts, settings Settings, now time.Time) Step {
+	a := assess.Of(&status, &facts, settings.TTL, now)
+	return decision{&a, &status, &facts, settings, now}.step()
+}
+
+func (d decision) step() Step {
+	step := d.act()
+	step.Found = d.Found
+	if step.Need != assess.NeedNothing {
+		return step
 	}
-	if m.status.Phase.Terminal() {
-		open := reopening(&m.status, m.facts.Changes)
-		if len(open) == 0 {
-			var need Need
-			if open, need = m.leftBehind(); need != NeedNothing {
-				return Step{Need: need}
-			}
+	if !step.Status.Phase.Terminal() {
+		step.Claim = restartOf(d).claim(step.RecheckAt)
+	}
+	changed := step.Status
+	if d.Progress.Minor {
+		changed.Progress = d.before.Progress
+	}
+	if step.Stamp == "" && equality.Semantic.DeepEqual(d.before, &changed) {
+		step.Status = changed
+	} else {
+		d.move(step.Stamp != "").Enter(&step.Status)
+	}
+	return step
+}
+
+// act maps each situation to its action.
+func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
+	switch d.Situation {
+	case assess.Unknown:
+		return Step{Need: d.Need}
+	case assess.AtRest, assess.Failed, assess.FailureObsolete:
+		return d.retain()
+	case assess.Unmanaged:
+		return d.endUnmanaged()
+	case assess.Sourceless:
+		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "the workload consumes no source that a policy covers")
+	case assess.Unread:
+		return d.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "the sources are being read")
+	case assess.WithdrawnAfterFailure: // It fails again, or KICK would repeat a restart that was rolled back.
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)+", and the restart before it had failed")
+	case assess.Stale:
+		return restartOf(d).try()
+	case assess.WishedMidway:
+		return d.interrupt()
+	case assess.Draining:
+		return d.drain()
+	case assess.Fresh:
+		return d.endWell()
+	case assess.Paused:
+		return d.awaitResume()
+	case assess.OtherRollout:
+		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, awaited(d.facts))
+	case assess.OwnRollout:
+		return d.follow()
+	case assess.PausedMidway:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPaused,
+			"the restart is on the Pod template of a paused Deployment; it goes on when the Deployment is resumed")
+	case assess.AwaitingReplacement:
+		return d.awaitReplacement()
+	case assess.Stuck:
+		return d.giveUp()
+	case assess.StampRemoved:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, fmt.Sprintf(stampRemoved, remover(d.facts.Writes, d.Restart.Stamp)))
+	case assess.RolledBack:
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolledBack, fmt.Sprintf(rolledBack, remover(d.facts.Writes, d.Restart.Stamp)))
+	}
+	panic(fmt.Sprintf("the situation %d has no action", d.Situation))
+}
+
+// retain keeps an ended request for its time. It keeps observedGeneration current, because tools wait for that field.
+func (d decision) retain() Step {
+	fate, again := d.move(false).Retain(d.settings.TTL, d.settings.HistoryTTL)
+	switch {
+	case fate == history.Acquit && d.facts.Scope.Managed():
+		return d.endWell()
+	case fate == history.Acquit:
+		return d.endUnmanaged()
+	}
+	status := *d.before.DeepCopy()
+	status.ObservedGeneration = d.facts.RequestGeneration
+	for i := range status.Conditions {
+		status.Conditions[i].ObservedGeneration = d.facts.RequestGeneration
+	}
+	return Step{Status: status, RecheckAt: again, Delete: fate == history.Delete}
+}
+
+func (d decision) endUnmanaged() Step {
+	return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "no policy selects the workload")
+}
+
+func (d decision) endWell() Step {
+	phase, reason := v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh
+	if d.Ending.Restarted() {
+		phase, reason = v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded
+	}
+	step := d.end(phase, reason, d.Sentence())
+	step.Caveat = d.Except.Caveat()
+	return step
+}
+
+// interrupt restarts for a person in the middle of KICK's own rollout. While the gate is closed, the request follows that rollout.
+func (d decision) interrupt() Step {
+	tried := restartOf(d).try()
+	if tried.Need != assess.NeedNothing || tried.Stamp != "" {
+		return tried
+	}
+	step := d.follow()
+	step.RecheckAt = instant.Earliest(step.RecheckAt, tried.RecheckAt)
+	return step
+}
+
+// follow shows the progress of KICK's own rollout only once it is slow.
+func (d decision) follow() Step {
+	if !d.Progress.Followed {
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, "the Pods are being replaced")
+	}
+	return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, awaited(d.facts))
+}
+
+// drain waits for old Pods that shut down.
+func (d decision) drain() (step Step) {
+	message := fmt.Sprintf("old Pods that are still shutting down: %d", len(d.Leaving.Pods))
+	if len(d.Leaving.Pods) == 0 {
+		message = "the new Pods have taken over, and old ones are shutting down"
+	}
+	switch {
+	case !d.Ending.Restarted():
+		step = d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
+	case d.Rollout.OnDelete:
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
+	default:
+		if step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, message); d.Restart.ReplacedAt == nil {
+			step.Status.CurrentRollout.ReplacedAt = new(metav1.NewMicroTime(d.now))
 		}
-		switch {
-		case m.askedInVain():
-			return m.advance()
-		case len(open) == 0 || !m.facts.Scope.Managed():
-			return m.retain()
-		}
-		m.open(open)
 	}
-	switch {
-	case m.inFlight():
-		return m.watch()
-	case m.withdrawn() != "":
-		return m.withdraw()
-	case m.status.Phase != v1alpha1.PhaseExecuting:
-		return m.advance()
-	case !m.facts.Live:
-		return Step{Need: NeedLive} // The cache may not show the stamp yet.
-	case m.standing == removed, m.standing == replaced:
-		return m.resume()
-	default:
-		return m.advance()
-	}
+	step.Departing = d.Leaving.Slowest
+	return step
 }
 
-// leftBehind returns the changes that Pods lack although the request ended without a restart. Pods below a partition were expected
-// to get the newer template. They stay stale if the template goes back to theirs. A rollback of KICK's own restart is respected
-// instead.
-func (m *machine) leftBehind() (freshness.Changes, Need) {
-	ended, present := m.status.CurrentRollout, m.facts.Evidence.Rollout
-	switch {
-	case ended == nil || m.standing != undecided || ended.Revision == "":
-		return nil, NeedNothing
-	case !present.Complete || present.Revision == "" || present.Revision == ended.Revision:
-		return nil, NeedNothing
-	}
-	verdict := freshness.JudgeTemplate(m.facts.Changes, m.facts.Evidence)
-	if verdict.Outcome == freshness.Stale {
-		verdict = judge(verdict.Stale, m.facts.Evidence)
-	}
-	return verdict.Stale, needOf(verdict)
-}
-
-// retain keeps an ended request for its TTL and then deletes it. It keeps observedGeneration current, because tools wait for that
-// field.
-func (m *machine) retain() Step {
-	m.status.ObservedGeneration = m.facts.RequestGeneration
-	for i := range m.status.Conditions {
-		m.status.Conditions[i].ObservedGeneration = m.facts.RequestGeneration
-	}
-	if m.status.CompletedAt == nil {
-		return Step{Status: m.status}
-	}
-	end := m.status.CompletedAt.Add(m.settings.TTL)
-	switch {
-	case m.status.Phase == v1alpha1.PhaseFailed && m.facts.Scope.Managed():
-		return m.retainFailure(end)
-	case m.now.Before(end):
-		return Step{Status: m.status, RecheckAt: end}
-	default:
-		return Step{Status: m.status, Delete: true}
-	}
-}
-
-// advance handles a request that follows no rollout of its own. Only stale Pods reach the gate.
-func (m *machine) advance() Step {
-	if !m.facts.Scope.Managed() {
-		return m.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "no policy selects the workload")
-	}
-	if len(m.facts.Changes) == 0 && m.facts.Unobserved {
-		return m.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "the sources are being read")
-	}
-	if len(m.facts.Changes) == 0 {
-		return m.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged,
-			"the workload consumes no source that a policy covers")
-	}
-	if open := Uncovered(&m.status, m.facts.Changes); len(open) > 0 && m.status.Phase != v1alpha1.PhaseExecuting {
-		m.setCauses(open)
-	}
-	switch rollout := m.facts.Evidence.Rollout; {
-	case rollout.Complete:
-		return m.settle(v1alpha1.PhaseNoLongerRequired)
-	case rollout.Paused:
-		return m.waitUnlessFresh(m.waitForResume)
-	default:
-		return m.waitForRollout()
-	}
-}
-
-// since is when the request was opened.
-func (m *machine) since() time.Time {
-	if since := m.status.OpenSince(); !since.IsZero() {
-		return since
-	}
-	return m.now
-}
-
-// waitForResume waits for somebody to resume a paused Deployment, which is never stamped.
-func (m *machine) waitForResume() Step {
-	m.status.Progress = nil
-	return m.waitWith(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused,
+// awaitResume waits for somebody to resume a paused Deployment, which is never stamped.
+func (d decision) awaitResume() Step {
+	step := d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused,
 		"the Deployment is paused; the restart is decided when it is resumed")
+	step.Status.Progress = nil
+	return step
 }
 
-// restartPods restarts the workload for stale Pods and keeps the finding.
-func (m *machine) restartPods(verdict freshness.Verdict) Step {
-	m.found = freshness.Finding{Asked: m.facts.Changes, Lacked: verdict.Stale}
-	return m.restart(verdict)
-}
-
-// settle judges a complete rollout: stale Pods are restarted, fresh ones end the request in the given phase.
-func (m *machine) settle(fresh v1alpha1.Phase) Step {
-	switch verdict := judge(m.facts.Changes, m.facts.Evidence); {
-	case needOf(verdict) != NeedNothing:
-		return Step{Need: needOf(verdict)}
-	case verdict.Outcome == freshness.Stale:
-		return m.restartPods(verdict)
-	case fresh == v1alpha1.PhaseNoLongerRequired:
-		return m.settleFresh()
-	default:
-		return m.finish(fresh, m.facts.Changes, restartComplete)
+func (d decision) awaitReplacement() Step {
+	message := "stamped, waiting for manual Pod replacement: the update strategy is OnDelete"
+	if !d.Rollout.Complete {
+		message = "Pods are being replaced by hand: " + d.Rollout.Message
 	}
+	return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
 }
 
-// settleFresh ends a request whose Pods have not needed a restart.
-func (m *machine) settleFresh() Step {
-	return m.finish(v1alpha1.PhaseNoLongerRequired, m.facts.Changes, noRestartNeeded)
+func (d decision) giveUp() Step {
+	if d.Rollout.Failed {
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Deployment exceeded its progress deadline: "+awaited(d.facts))
+	}
+	return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded,
+		fmt.Sprintf("the rollout has come no further for %s: %s", d.facts.Scope.RolloutDeadline(), awaited(d.facts)))
+}
+
+// move describes the decision to the history.
+func (d decision) move(stamps bool) history.Move {
+	wish := d.facts.Manual.DeepCopy()
+	if wish != nil && d.settings.OverrideUnchecked {
+		wish.Override = false
+	}
+	return history.Move{Before: d.before, Assessment: d.Assessment, Stamps: stamps, Wish: wish, Now: d.now}
 }

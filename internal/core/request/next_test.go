@@ -10,10 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -253,9 +253,9 @@ func TestASuspendedPolicyDoesNotHideARolloutUnderWay(t *testing.T) {
 // I2: a replica that was behind may have taken a restart under way for that of somebody else.
 func TestARestartByHandIsFollowedAgainThatWasTakenForAnother(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.status.Phase = v1alpha1.PhaseWaitingForRollout
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement")
@@ -263,9 +263,9 @@ func TestARestartByHandIsFollowedAgainThatWasTakenForAnother(t *testing.T) {
 
 func TestOnDeleteIsStampedOnceAndEndsWithTheLastOldPod(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
 	w.pass(300)
 	w.facts.Changes = freshness.Changes{db: w.now}
@@ -278,9 +278,9 @@ func TestOnDeleteIsStampedOnceAndEndsWithTheLastOldPod(t *testing.T) {
 
 func TestReplacementByHandIsWaitedForWithoutAPolicyToo(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
 	w.facts.Scope, w.facts.Changes = policy.Scope{}, nil // the policy is deleted
 	w.pass(10)
@@ -292,9 +292,9 @@ func TestReplacementByHandIsWaitedForWithoutAPolicyToo(t *testing.T) {
 
 func TestAReplicaThatIsBehindDoesNotEndTheReplacementByHand(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.facts.Changes = freshness.Changes{db: at(-3600)}
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement")
@@ -302,9 +302,9 @@ func TestAReplicaThatIsBehindDoesNotEndTheReplacementByHand(t *testing.T) {
 
 func TestTheDeadlineBeginsWhenPodsAreNoLongerReplacedByHand(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
 	w.pass(3600)
 	w.facts.Evidence.Rollout = rollout.State{Message: "0 of 1"} // the strategy is RollingUpdate now
@@ -313,7 +313,7 @@ func TestTheDeadlineBeginsWhenPodsAreNoLongerReplacedByHand(t *testing.T) {
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Executing/RollingOut")
 }
 
-func TestWarranted(t *testing.T) {
+func TestAWorkloadWithoutARequestGetsOneOnlyForStalePods(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*world)
 		want   bool
@@ -338,8 +338,8 @@ func TestWarranted(t *testing.T) {
 			tc.change(w)
 			w.facts.Evidence.Revision, w.facts.Evidence.RevisionRead = &w.revision, true
 			w.facts.Evidence.Pods, w.facts.Evidence.PodsRead = w.readPods(), true
-			if got, need := request.Warranted(w.facts); got != tc.want || need != request.NeedNothing {
-				t.Errorf("warranted %v (need %v), want %v", got, need, tc.want)
+			if got := assess.Of(nil, &w.facts, time.Hour, w.now); (len(got.Reopens) > 0) != tc.want || got.Need != assess.NeedNothing {
+				t.Errorf("it opens for %v (need %v)", got.Reopens, got.Need)
 			}
 		})
 	}
@@ -472,9 +472,9 @@ func TestAWorkloadThatHasTakenOverItsRevisionIsWaitedForWhetherOrNotThatIsKnown(
 // The Pods of an earlier restart were replaced long ago. A later change waits for its window when the policy is deleted.
 func TestARestartThatHasEndedDoesNotSucceedOnceMore(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
 	w.pass(60)
 	w.startPods(121)

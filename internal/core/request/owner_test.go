@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -87,21 +88,21 @@ func decideLive(t rapid.TB, w *world, live gitops.Facts) request.Step {
 	for range 6 {
 		step := request.Next(w.status, facts, settings, w.now)
 		switch step.Need {
-		case request.NeedBudgetPods, request.NeedPeers:
+		case assess.NeedBudgetPods, assess.NeedPeers:
 			panic("these tests have no budgets and no canaries")
-		case request.NeedLive:
+		case assess.NeedLive:
 			facts.Live, facts.Owners = true, live
-		case request.NeedRevision:
+		case assess.NeedRevision:
 			facts.Evidence.Revision, facts.Evidence.RevisionRead = &w.revision, true
-		case request.NeedPods:
+		case assess.NeedPods:
 			facts.Evidence.Pods, facts.Evidence.PodsRead = w.readPods(), true
-		case request.NeedRoom:
-			facts.Room = request.Room{Asked: true}
-		case request.NeedObstacle:
+		case assess.NeedRoom:
+			facts.Room = assess.Room{Asked: true}
+		case assess.NeedObstacle:
 			facts.Obstacle.Asked = true
-		case request.NeedStragglers:
+		case assess.NeedStragglers:
 			facts.Stragglers = &rollout.Stragglers{}
-		case request.NeedNothing:
+		case assess.NeedNothing:
 			return step
 		}
 	}

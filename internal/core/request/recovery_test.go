@@ -62,7 +62,7 @@ func TestAFailureEndsWellOnceEveryPodCarriesTheChange(t *testing.T) {
 			}, []string{"Failed/RolloutFailed", "Failed/RolloutFailed"},
 		},
 		"and not where somebody else is to replace the Pods": {
-			func(w *world) { w.facts.Evidence.Rollout = rollout.State{Complete: true, Manual: true} },
+			func(w *world) { w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true} },
 			[]string{"Failed/RolloutFailed", "Failed/RolloutFailed"},
 		},
 	} {

@@ -11,10 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -174,7 +174,7 @@ func TestAPersonWhoAsksForARestart(t *testing.T) {
 		w.facts.Changes = freshness.Changes{db: w.now}
 		w.pass(1)
 		refused := w.decide()
-		w.facts.Denied = request.Denial{Stamp: refused.Stamp, Message: "forbidden", Until: w.now.Add(time.Minute)}
+		w.facts.Denied = assess.Denial{Stamp: refused.Stamp, Message: "forbidden", Until: w.now.Add(time.Minute)}
 		w.decide()
 		w.manageBy(frozen())
 		w.decide()
@@ -305,7 +305,7 @@ func TestTheMinimumIntervalCountsFromWhenTheStampWasWritten(t *testing.T) {
 	w := newWorld(t)
 	w.manage(false, v1alpha1.Restart{MinInterval: lasting(time.Minute)})
 	refused := w.decide()
-	w.facts.Denied = request.Denial{Stamp: refused.Stamp, Message: "forbidden", Until: w.now.Add(time.Minute)}
+	w.facts.Denied = assess.Denial{Stamp: refused.Stamp, Message: "forbidden", Until: w.now.Add(time.Minute)}
 	w.decide()
 	w.pass(61)
 	w.kick()

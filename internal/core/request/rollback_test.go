@@ -6,8 +6,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // restartSlowly begins a restart that is still rolling out when people look.
@@ -145,7 +145,7 @@ func TestANewTemplateOfAPausedDeploymentTakesNoPlaceOfARestart(t *testing.T) {
 	w.facts.Stamp, w.revision = "", rollout.Revision{}
 	w.facts.Evidence.Rollout = rollout.State{Paused: true, Message: "0 of 1 replicas are updated"}
 	w.decide()
-	if request.Restarting(&w.status) {
+	if stored.Restarting(&w.status) {
 		t.Error("it counts against the limits until somebody resumes the Deployment")
 	}
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Paused", "WaitingForRollout/Paused")

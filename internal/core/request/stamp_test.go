@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -197,7 +198,7 @@ func TestARemovedStampThatIsBackIsNotWrittenAgain(t *testing.T) {
 func TestARefusedStampIsSaidAndTriedAgainSlowly(t *testing.T) {
 	w := newWorld(t)
 	first := w.decide()
-	w.facts.Denied = request.Denial{Stamp: first.Stamp, Message: "forbidden: no right to patch", Until: at(121)}
+	w.facts.Denied = assess.Denial{Stamp: first.Stamp, Message: "forbidden: no right to patch", Until: at(121)}
 	step := w.decide()
 	if step.Stamp != "" || !step.RecheckAt.Equal(at(121)) {
 		t.Errorf("stamp %q, recheck at %s", step.Stamp, step.RecheckAt)
@@ -244,7 +245,7 @@ func TestARolloutInProgressIsLookedAtAgainWhenItStandsStillAndWhenItIsOverdue(t 
 func TestADenialIsForgottenWithTheRestartItWasAbout(t *testing.T) {
 	w := newWorld(t)
 	first := w.decide()
-	w.facts.Denied = request.Denial{Stamp: first.Stamp, Message: "forbidden", Until: at(121)}
+	w.facts.Denied = assess.Denial{Stamp: first.Stamp, Message: "forbidden", Until: at(121)}
 	w.decide()
 	w.complete() // somebody restarts by hand
 	w.startPods(70)
@@ -322,12 +323,12 @@ func TestPodsFoundToBeStaleEarlierAreLookedAtAgainOnceTheGateIsOpen(t *testing.T
 	w.facts.Evidence.Earlier = found
 	for name, tc := range map[string]struct {
 		changes freshness.Changes
-		want    request.Need
+		want    assess.Need
 	}{
-		"the same change":           {freshness.Changes{db: at(60)}, request.NeedNothing},
-		"another one of its source": {freshness.Changes{db: at(70)}, request.NeedNothing},
+		"the same change":           {freshness.Changes{db: at(60)}, assess.NeedNothing},
+		"another one of its source": {freshness.Changes{db: at(70)}, assess.NeedNothing},
 		"a change of another source": {
-			freshness.Changes{db: at(60), {Kind: v1alpha1.ConfigMap, Name: "mail"}: at(70)}, request.NeedPods,
+			freshness.Changes{db: at(60), {Kind: v1alpha1.ConfigMap, Name: "mail"}: at(70)}, assess.NeedPods,
 		},
 	} {
 		facts := w.facts
@@ -348,7 +349,7 @@ func TestADecidedRestartIsLookedAtOnTheServer(t *testing.T) {
 	w.kick()
 	late := w.facts
 	late.Stamp, late.Issued = "", ""
-	if step := request.Next(w.status, late, settings, w.now); step.Need != request.NeedLive {
+	if step := request.Next(w.status, late, settings, w.now); step.Need != assess.NeedLive {
 		t.Errorf("decides on a cache: need %v, stamp %q", step.Need, step.Stamp)
 	}
 }

@@ -4,187 +4,128 @@ import (
 	"maps"
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
-// maxMessage bounds the message of a condition, in bytes.
-const maxMessage = 1024
+// Bounds of a request's status. The CRD states those of the lists too.
+const (
+	maxCovers      = 256
+	maxCauses      = 16
+	maxKeys        = 16
+	maxSilentNodes = 256
+	maxMessage     = 1024
+)
 
-// open makes the request Pending about the given changes.
-func (m *machine) open(changes freshness.Changes) {
-	m.status.CompletedAt, m.facts.Evidence.Settled = nil, false
-	m.setCauses(changes)
-	m.record(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "a change was observed")
+// wait returns a status that is not terminal.
+func (d decision) wait(phase v1alpha1.Phase, reason, message string) Step {
+	return Step{Status: d.status(phase, reason, message), RecheckAt: d.LookAt}
 }
 
-// wait records a state that is not terminal.
-func (m *machine) wait(phase v1alpha1.Phase, reason, message string) Step {
-	m.record(phase, reason, message)
-	return Step{Status: m.status}
-}
-
-// waitWith records a waiting state and lists the open changes as its causes.
-func (m *machine) waitWith(phase v1alpha1.Phase, reason, message string) Step {
-	if open := Uncovered(&m.status, m.facts.Changes); len(open) > 0 {
-		m.setCauses(open)
+// end returns a terminal status, with what the Pods carry in it.
+func (d decision) end(phase v1alpha1.Phase, reason, message string) Step {
+	restart := d.finalRestart(phase, reason)
+	if phase == v1alpha1.PhaseNoLongerRequired && d.WithdrawnBy != "" {
+		reason, message = v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)
 	}
-	return m.wait(phase, reason, message)
-}
-
-// end records a terminal state, and what the Pods carry in it.
-func (m *machine) end(phase v1alpha1.Phase, reason, message string) Step {
-	m.status.CurrentRollout = m.finalRollout(phase, reason)
-	completed := metav1.NewMicroTime(m.now)
-	m.status.CompletedAt, m.status.Certificate = &completed, nil
+	status := d.status(phase, reason, message)
+	status.CurrentRollout, status.CompletedAt, status.Certificate = restart, new(metav1.NewMicroTime(d.now)), nil
 	if phase != v1alpha1.PhaseFailed {
-		m.status.Progress = nil
+		status.Progress = nil
 	}
-	m.record(phase, reason, message)
-	return Step{Status: m.status, RecheckAt: m.now.Add(m.settings.TTL)}
+	return Step{Status: status, RecheckAt: d.now.Add(d.settings.TTL)}
 }
 
-// finalRollout records which changes the Pods carry at the end. A failed rollout covers all changes, since a newer change would have
+// finalRestart records which changes the Pods carry at the end. A failed restart covers all changes, since a newer change would have
 // led to another restart.
-func (m *machine) finalRollout(phase v1alpha1.Phase, reason string) *v1alpha1.Rollout {
-	current := m.status.CurrentRollout
-	valid := current != nil && (m.standing == undecided || m.standing == onTemplate)
-	switch {
+func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Rollout {
+	restart, failed := d.Restart.DeepCopy(), phase == v1alpha1.PhaseFailed
+	switch valid := restart != nil && (d.Stamp == assess.Undecided || d.Stamp == assess.OnTemplate); {
 	case reason == v1alpha1.ReasonNotManaged && valid:
-		return current
+		return restart
 	case reason == v1alpha1.ReasonNotManaged:
 		return nil // Nothing was judged, and a stamp that is not on the template covers nothing.
+	case !valid && !failed:
+		restart = &v1alpha1.Rollout{StartedAt: metav1.NewMicroTime(d.now), Streak: restartOf(d).last().Streak}
 	}
-	failed := phase == v1alpha1.PhaseFailed
-	if !valid && !failed {
-		current = &v1alpha1.Rollout{StartedAt: metav1.NewMicroTime(m.now), Streak: m.lastRestart().Streak}
+	cover(restart, d.Changes.And(stored.Coverage(restart).Changes))
+	restart.SilentNodes = d.Except.SilentNodes[:min(len(d.Except.SilentNodes), maxSilentNodes)]
+	if revision := d.facts.Evidence.Revision; revision != nil && !failed {
+		restart.Revision = revision.Name
 	}
-	cover(current, m.facts.Changes.And(coverageOf(current).Changes))
-	if revision := m.facts.Evidence.Revision; revision != nil && !failed {
-		current.Revision = revision.Name
-	}
-	return current
+	return restart
 }
 
-func (m *machine) setCauses(changes freshness.Changes) {
-	list, omitted := newest(changes, maxCauses)
-	for i := range list {
-		list[i].Keys = m.changedKeys(deps.Source{Kind: list[i].Kind, Name: list[i].Name}, list[i].ChangedAt.Time)
+// status returns the stored status with what the assessment has learnt, in a new state.
+func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.KickRequestStatus {
+	status := *d.before.DeepCopy()
+	status.CurrentRollout, status.Progress = d.Restart.DeepCopy(), d.Progress.Record.DeepCopy()
+	status.Gate, status.CompletedAt, status.ObservedGeneration = nil, nil, d.facts.RequestGeneration
+	if d.Situation == assess.Stale {
+		status.Certificate = d.Certificate.DeepCopy()
 	}
-	m.status.Causes, m.status.CausesOmitted = list, int32(omitted) //nolint:gosec // bounded by the size of a Pod template
+	if latest := d.Changes.Latest(); !latest.IsZero() {
+		status.LatestObservedDependencyChange = new(metav1.NewMicroTime(latest))
+	}
+	if len(d.Reopens) > 0 { // The conditions date the opening, even if the request ends again at once.
+		d.setCauses(&status, d.Reopens)
+		d.setState(&status, v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "")
+	}
+	waits := phase.Waiting() || phase == v1alpha1.PhasePending
+	if len(d.Open) > 0 && (waits || !d.Stage.Executing() && !d.Stage.Ended()) {
+		d.setCauses(&status, d.Open)
+	}
+	d.setState(&status, phase, reason, message)
+	return status
 }
 
-// changedKeys lists the consumed keys of a source that changed since the last rollout, or with the last change if that
-// rollout does not know the source.
-func (m *machine) changedKeys(source deps.Source, changedAt time.Time) []string {
-	covered, known := coverageOf(m.status.CurrentRollout).Changes[source]
-	var keys []string
-	for _, key := range slices.Sorted(maps.Keys(m.facts.Keys[source])) {
-		at := m.facts.Keys[source][key]
-		if (known && at.After(covered)) || (!known && at.Equal(changedAt)) {
-			keys = append(keys, key)
+func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Phase, reason, message string) {
+	status.Phase = phase
+	for _, condition := range stored.Conditions(phase, reason) {
+		condition.Message, condition.ObservedGeneration = words.Cut(message, maxMessage), d.facts.RequestGeneration
+		condition.LastTransitionTime = metav1.NewTime(d.now.Truncate(time.Second))
+		meta.SetStatusCondition(&status.Conditions, condition)
+	}
+}
+
+// setCauses lists changes with their consumed keys: those that changed since the last rollout, or with the last change if that rollout
+// does not know the source.
+func (d decision) setCauses(status *v1alpha1.KickRequestStatus, changes freshness.Changes) {
+	status.Causes, status.CausesOmitted = newest(changes, maxCauses), int32(max(0, len(changes)-maxCauses))
+	covered := stored.Coverage(d.Restart).Changes
+	for i := range status.Causes {
+		cause := &status.Causes[i]
+		source := deps.Source{Kind: cause.Kind, Name: cause.Name}
+		since, known := covered[source]
+		for _, key := range slices.Sorted(maps.Keys(d.facts.Keys[source])) {
+			at := d.facts.Keys[source][key]
+			if len(cause.Keys) < maxKeys && (known && at.After(since) || !known && at.Equal(cause.ChangedAt.Time)) {
+				cause.Keys = append(cause.Keys, key)
+			}
 		}
 	}
-	return keys[:min(len(keys), maxKeys)]
 }
 
-// record sets phase and conditions.
-func (m *machine) record(phase v1alpha1.Phase, reason, message string) {
-	m.status.Phase = phase
-	m.status.Gate = nil
-	m.status.ObservedGeneration = m.facts.RequestGeneration
-	if latest := m.facts.Changes.Latest(); !latest.IsZero() {
-		change := metav1.NewMicroTime(latest)
-		m.status.LatestObservedDependencyChange = &change
-	}
-	for _, condition := range Conditions(phase, reason) {
-		condition.Message = cut(message, maxMessage)
-		condition.ObservedGeneration = m.facts.RequestGeneration
-		condition.LastTransitionTime = metav1.NewTime(m.now.Truncate(time.Second))
-		meta.SetStatusCondition(&m.status.Conditions, condition)
+// cover records the changes that a rollout covers. It lists the newest by name and sums up the rest by their latest time.
+func cover(rollout *v1alpha1.Rollout, changes freshness.Changes) {
+	rollout.Covers, rollout.CoversThrough = newest(changes, maxCovers), nil
+	if len(changes) > maxCovers {
+		rollout.CoversThrough = new(metav1.NewMicroTime(changes[changes.Newest()[maxCovers]]))
 	}
 }
 
-// Conditions are those of a request in this state, without message and time.
-func Conditions(phase v1alpha1.Phase, reason string) []metav1.Condition {
-	trio := trioOf(phase, reason)
-	return []metav1.Condition{
-		{Type: v1alpha1.ConditionReady, Status: trio.ready, Reason: reason},
-		{Type: v1alpha1.ConditionReconciling, Status: trio.reconciling, Reason: reason},
-		{Type: v1alpha1.ConditionStalled, Status: trio.stalled, Reason: reason},
-		{Type: v1alpha1.ConditionRestarted, Status: restarted(phase), Reason: reason},
+// newest lists changes from the newest on, at most limit of them.
+func newest(changes freshness.Changes, limit int) (list []v1alpha1.SourceChange) {
+	for _, source := range changes.Newest()[:min(len(changes), limit)] {
+		list = append(list, v1alpha1.SourceChange{Kind: source.Kind, Name: source.Name, ChangedAt: metav1.NewMicroTime(changes[source])})
 	}
-}
-
-// trio holds the values of Ready, Reconciling and Stalled: one of them is True in every state.
-type trio struct{ ready, reconciling, stalled metav1.ConditionStatus }
-
-// trioOf is the one place that says which states are good, which progress and which need a person.
-func trioOf(phase v1alpha1.Phase, reason string) trio {
-	good := trio{metav1.ConditionTrue, metav1.ConditionFalse, metav1.ConditionFalse}
-	progressing := trio{metav1.ConditionFalse, metav1.ConditionTrue, metav1.ConditionFalse}
-	stalled := trio{metav1.ConditionFalse, metav1.ConditionFalse, metav1.ConditionTrue}
-	switch {
-	case phase == v1alpha1.PhaseSucceeded || phase == v1alpha1.PhaseNoLongerRequired:
-		return good
-	case phase == v1alpha1.PhaseFailed || needsPerson[reason]:
-		return stalled
-	default:
-		return progressing
-	}
-}
-
-// needsPerson holds the reasons to wait that do not go away by themselves.
-var needsPerson = map[string]bool{
-	v1alpha1.ReasonRestartDenied:   true,
-	v1alpha1.ReasonScheduleInvalid: true,
-	v1alpha1.ReasonNeverOpens:      true,
-	v1alpha1.ReasonMissingSource:   true,
-	v1alpha1.ReasonCanaryFailed:    true,
-
-	v1alpha1.ReasonConfigurationError:  true,
-	v1alpha1.ReasonOwnerUnknown:        true,
-	v1alpha1.ReasonMultipleOwners:      true,
-	v1alpha1.ReasonProviderUnavailable: true,
-	v1alpha1.ReasonProjectUnknown:      true,
-}
-
-func restarted(phase v1alpha1.Phase) metav1.ConditionStatus {
-	switch phase {
-	case v1alpha1.PhaseSucceeded:
-		return metav1.ConditionTrue
-	case v1alpha1.PhaseNoLongerRequired, v1alpha1.PhaseFailed:
-		return metav1.ConditionFalse
-	default:
-		return metav1.ConditionUnknown
-	}
-}
-
-// Restarting reports whether a request counts against the limits on concurrent restarts: from its stamp until the last old Pod is
-// gone, unless it waits for a person.
-func Restarting(status *v1alpha1.KickRequestStatus) bool {
-	if status.Phase != v1alpha1.PhaseExecuting {
-		return false
-	}
-	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
-	return ready != nil && (ready.Reason == v1alpha1.ReasonStamping || ready.Reason == v1alpha1.ReasonRollingOut)
-}
-
-// cut shortens a text to at most limit bytes, at the boundary of a rune.
-func cut(text string, limit int) string {
-	const ellipsis = "…"
-	if len(text) <= limit {
-		return text
-	}
-	end := limit - len(ellipsis)
-	for !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end] + ellipsis
+	return list
 }

@@ -10,8 +10,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 func TestStatusIsBounded(t *testing.T) {
@@ -48,7 +48,7 @@ func TestMoreSourcesThanTheListHoldsAreCovered(t *testing.T) {
 	w.kick()
 	w.facts.Evidence.Rollout = rollout.State{Complete: true, Partial: true} // the Pod below the partition is still the old one
 	w.decide()
-	if open := request.Uncovered(&w.status, w.facts.Changes); len(open) > 0 {
+	if open := stored.Uncovered(&w.status, w.facts.Changes); len(open) > 0 {
 		t.Errorf("%d changes are not covered", len(open))
 	}
 	before := w.status.CompletedAt

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/assess"
 )
 
 func TestAWorkloadIsReadWhereItMattersWhatBecameOfARestart(t *testing.T) {
@@ -29,7 +29,7 @@ func TestAWorkloadIsReadWhereItMattersWhatBecameOfARestart(t *testing.T) {
 			if tc.last != "" {
 				status.CurrentRollout = &v1alpha1.Rollout{Stamp: tc.last}
 			}
-			if got := request.Unsettled(status, tc.present); got != tc.want {
+			if got := assess.Unsettled(status, tc.present); got != tc.want {
 				t.Errorf("unsettled: %v, want %v", got, tc.want)
 			}
 		})

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -30,7 +31,7 @@ func at(seconds float64) time.Time { return noon.Add(time.Duration(seconds * flo
 type world struct {
 	t      *testing.T
 	now    time.Time
-	facts  request.Facts
+	facts  assess.Facts
 	status v1alpha1.KickRequestStatus
 
 	// revision is that of the template, without a name while the workload controller has not made it.
@@ -99,21 +100,21 @@ func (w *world) decide() request.Step {
 	for range 7 {
 		step := request.Next(w.status, facts, w.settings, w.now)
 		switch step.Need {
-		case request.NeedBudgetPods, request.NeedPeers:
+		case assess.NeedBudgetPods, assess.NeedPeers:
 			panic("these tests have no budgets and no canaries")
-		case request.NeedLive:
+		case assess.NeedLive:
 			facts.Live = true
-		case request.NeedRoom:
-			facts.Room = request.Room{Asked: true, Full: w.full}
-		case request.NeedObstacle:
-			facts.Obstacle = request.Obstacle{Asked: true, Text: w.obstacle}
-		case request.NeedRevision:
+		case assess.NeedRoom:
+			facts.Room = assess.Room{Asked: true, Full: w.full}
+		case assess.NeedObstacle:
+			facts.Obstacle = assess.Obstacle{Asked: true, Text: w.obstacle}
+		case assess.NeedRevision:
 			facts.Evidence.Revision, facts.Evidence.RevisionRead = w.readRevision(), true
-		case request.NeedStragglers:
+		case assess.NeedStragglers:
 			facts.Stragglers = &w.stragglers
-		case request.NeedPods:
+		case assess.NeedPods:
 			facts.Evidence.Pods, facts.Evidence.PodsRead = w.readPods(), true
-		case request.NeedNothing:
+		case assess.NeedNothing:
 			w.checkRepeatable(facts, step)
 			w.status = step.Status
 			w.steps = append(w.steps, string(w.status.Phase)+"/"+w.reason())
@@ -125,16 +126,16 @@ func (w *world) decide() request.Step {
 }
 
 // checkRepeatable: with the same facts, a step that was stored decides the same again.
-func (w *world) checkRepeatable(facts request.Facts, step request.Step) {
+func (w *world) checkRepeatable(facts assess.Facts, step request.Step) {
 	w.t.Helper()
 	if step.Delete {
 		return
 	}
 	again := request.Next(step.Status, facts, w.settings, w.now)
-	if diff := cmp.Diff(step.Status, again.Status); again.Need == request.NeedNothing && diff != "" {
+	if diff := cmp.Diff(step.Status, again.Status); again.Need == assess.NeedNothing && diff != "" {
 		w.t.Errorf("a repeated step decides otherwise (-first +second):\n%s", diff)
 	}
-	if step.Stamp != "" && again.Need == request.NeedNothing && again.Stamp != step.Stamp {
+	if step.Stamp != "" && again.Need == assess.NeedNothing && again.Stamp != step.Stamp {
 		w.t.Errorf("a repeated step stamps %q after %q", again.Stamp, step.Stamp)
 	}
 }

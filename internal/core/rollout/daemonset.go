@@ -10,7 +10,7 @@ import (
 // OfDaemonSet returns the state of a DaemonSet's rollout. One that matches no node is complete.
 func OfDaemonSet(set *appsv1.DaemonSet) State {
 	state := State{
-		Manual:    set.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType,
+		OnDelete:  set.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType,
 		Available: set.Status.NumberAvailable > 0, Replicas: set.Status.DesiredNumberScheduled,
 	}
 	status := &set.Status
@@ -19,7 +19,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	case status.ObservedGeneration < set.Generation:
 		state.Message = "the DaemonSet controller has not seen the present spec yet"
 		return state
-	case state.Manual:
+	case state.OnDelete:
 		state.Complete = true
 		return state
 	case status.UpdatedNumberScheduled < desired:

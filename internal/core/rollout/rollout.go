@@ -14,8 +14,8 @@ type State struct {
 	FailedRevision string
 	// Paused: the template may change but nothing is rolled out (Deployment).
 	Paused bool
-	// Manual: Pods take a new template only when somebody deletes them (update strategy OnDelete).
-	Manual bool
+	// OnDelete: Pods take a new template only when somebody deletes them.
+	OnDelete bool
 	// Partial: a complete rollout still leaves Pods of an older template running (a StatefulSet's partition).
 	Partial bool
 	// Alone: the status proves that a complete rollout has left no old Pod, not even a terminating one.
@@ -60,4 +60,13 @@ func (s State) Concerning(present *Revision) State {
 // Degraded reports whether Pods are missing although none is left to replace.
 func (s State) Degraded() bool {
 	return s.Missing > 0 && s.Progress.Remaining == 0 && s.Progress.Replaced > 0
+}
+
+// Write is the last write of a field manager to a workload.
+type Write struct {
+	Manager string
+	// At is in whole seconds. The API server does not move it for a write that only removes fields.
+	At time.Time
+	// Template is true where the manager owns fields of the Pod template.
+	Template bool
 }

@@ -248,7 +248,7 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
 				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 0, "db-1"
 			},
-			rollout.State{Revision: "db-2", Available: true, Complete: true, Manual: true},
+			rollout.State{Revision: "db-2", Available: true, Complete: true, OnDelete: true},
 		},
 		"scaled to zero": {
 			func(s *appsv1.StatefulSet) {
@@ -319,7 +319,7 @@ func TestOfDaemonSet(t *testing.T) {
 				s.Spec.UpdateStrategy.Type = appsv1.OnDeleteDaemonSetStrategyType
 				s.Status.UpdatedNumberScheduled = 0
 			},
-			rollout.State{Available: true, Complete: true, Manual: true},
+			rollout.State{Available: true, Complete: true, OnDelete: true},
 		},
 	}
 	for name, tc := range cases {

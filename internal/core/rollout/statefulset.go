@@ -10,8 +10,8 @@ import (
 // OfStatefulSet returns the state of a StatefulSet's rollout.
 func OfStatefulSet(set *appsv1.StatefulSet) State {
 	state := State{
-		Manual:  set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
-		Partial: partition(set) > 0, Available: set.Status.ReadyReplicas > 0, Revision: set.Status.UpdateRevision,
+		OnDelete: set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
+		Partial:  partition(set) > 0, Available: set.Status.ReadyReplicas > 0, Revision: set.Status.UpdateRevision,
 		Replicas: replicas(set.Spec.Replicas),
 	}
 	status := &set.Status
@@ -23,7 +23,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 		return state
 	case status.Replicas < desired:
 		state.Message = fmt.Sprintf("%d of %d replicas exist", status.Replicas, desired)
-	case state.Manual:
+	case state.OnDelete:
 		state.Complete = true
 		return state
 	case state.Partial && status.Replicas > desired: // Surplus Pods are about to go and must not cause a restart.

@@ -14,7 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/history"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // Annotation holds a wish on a workload until KICK has taken it. On a request it holds the last wish that KICK took.
@@ -68,7 +69,7 @@ func (w Wish) signature(key []byte, workload types.UID) []byte {
 func (w Wish) TakenBy(r *v1alpha1.KickRequest) bool { return !w.At.After(In(r.Annotations).At) }
 
 // Expired reports whether the wish may have outlived the request that took it.
-func (w Wish) Expired(now time.Time) bool { return now.Sub(w.At) > request.DefaultTTL }
+func (w Wish) Expired(now time.Time) bool { return now.Sub(w.At) > history.DefaultRequestTTL }
 
 // Repeats reports whether the last wish of the request had the same stamp. Kubernetes restarts once for one value, too. A tool that
 // keeps writing its value would otherwise restart the workload without end.
@@ -80,12 +81,12 @@ func (w Wish) Repeats(r *v1alpha1.KickRequest) bool {
 // Manual returns the restart by hand that the request holds after taking the wish. A later restart or a waiting override stays,
 // because it serves this wish too.
 func (w Wish) Manual(r *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
-	if held := r.Spec.Manual; held != nil && (held.RequestedAt.After(w.At) || held.Override && request.ManualWaits(r)) {
+	if held := r.Spec.Manual; held != nil && (held.RequestedAt.After(w.At) || held.Override && stored.WishWaits(r)) {
 		return held
 	}
 	reason := "redirected by the guard"
 	switch held := r.Spec.Manual; {
-	case held == nil || held.Reason == "" || !request.ManualWaits(r):
+	case held == nil || held.Reason == "" || !stored.WishWaits(r):
 	case strings.HasPrefix(held.Reason, reason):
 		reason = held.Reason
 	default: // The history would lose the reason of the waiting restart.

@@ -10,12 +10,14 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
@@ -40,13 +42,13 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 		{Source: config, Whole: true, Readers: []deps.Reader{{Container: "app", Channel: deps.Volume}}},
 		{Source: db, Keys: []string{"password"}, Readers: []deps.Reader{{Container: "app"}}},
 	}
-	in.Facts = request.Facts{
-		Observed: request.Observed{
+	in.Facts = assess.Facts{
+		Observed: assess.Observed{
 			Changes: freshness.Changes{db: at(0), config: at(-7200)},
 			Keys:    map[deps.Source]map[string]time.Time{db: {"password": at(0)}},
 			Writers: map[deps.Source]string{db: "vault", config: "helm"},
 		},
-		Live: true, Room: request.Room{Asked: true}, Obstacle: request.Obstacle{Asked: true}, Stragglers: &rollout.Stragglers{Elsewhere: true},
+		Live: true, Room: assess.Room{Asked: true}, Obstacle: assess.Obstacle{Asked: true}, Stragglers: &rollout.Stragglers{Elsewhere: true},
 		Evidence: freshness.Evidence{
 			CreatedAt: at(-3600), Rollout: rollout.State{Complete: true}, RevisionRead: true, PodsRead: true,
 			Revision: &rollout.Revision{Name: "web-1", CreatedAt: at(-1800)},
@@ -110,7 +112,7 @@ var situations = map[string]struct {
 		in.Facts.Stamp, in.Facts.Evidence.Revision.CreatedAt = stamp, at(1)
 		in.Facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are updated"}
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
-			Phase: v1alpha1.PhaseFailed, Conditions: request.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
+			Phase: v1alpha1.PhaseFailed, Conditions: stored.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
 			CompletedAt: &metav1.MicroTime{Time: at(500)}, CurrentRollout: &v1alpha1.Rollout{
 				Stamp: stamp, Issued: true, Covers: []v1alpha1.SourceChange{
 					{Kind: db.Kind, Name: db.Name, ChangedAt: metav1.NewMicroTime(at(0))},
@@ -127,7 +129,7 @@ var situations = map[string]struct {
 	}), explain.ActionNothing, "the revision"},
 	"recreated-immutable": {situation(func(in *explain.Input) {
 		in.Facts.Reborn, in.Facts.Evidence.Pods = []deps.Source{db}, in.Facts.Evidence.Pods[1:]
-	}, asked), explain.ActionNothing, "Undecided: Pods may have old content of the Secret db"},
+	}, asked), explain.ActionNothing, "but Pods may have old content of the Secret db"},
 	"not-managed": {situation(manage()), explain.ActionNothing, "none selects the workload"},
 	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), asked), explain.ActionWait, "a (suspended)"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {
@@ -163,7 +165,7 @@ var situations = map[string]struct {
 		in.Facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
 		in.Facts.Evidence.Pods = []freshness.Pod{{Name: "web-1-a", Fetches: in.References, CreatedAt: at(-1790), ArrivedAt: at(-1790)}}
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
-			Phase: v1alpha1.PhaseFailed, Conditions: request.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
+			Phase: v1alpha1.PhaseFailed, Conditions: stored.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
 			CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Covers: []v1alpha1.SourceChange{
 				{Kind: db.Kind, Name: db.Name, ChangedAt: metav1.NewMicroTime(at(-1801))},
 			}},

@@ -24,12 +24,13 @@ func linksOf(in Input, explanation request.Explanation) []Link {
 			continue
 		}
 		link := Link{Name: string(answer.Name), Open: answer.Block == nil}
-		if answer.Block != nil {
-			link.Reason, link.Detail, link.OpensAt = answer.Block.Reason, answer.Block.Message, answer.Block.OpensAt
-			if answer.Name == gate.LinkQuiet || answer.Name == gate.LinkMinInterval { // For other links, the next look promises no opening.
-				link.OpensAt = answer.Block.RecheckAt.UTC().Format(time.RFC3339)
-			}
-		} else {
+		switch {
+		case answer.Block != nil:
+			link.Reason, link.Detail = answer.Block.Reason, answer.Block.Message
+			link.OpensAt = cmp.Or(answer.Block.OpensAt, answer.Block.EndsAt)
+		case answer.Overridden:
+			link.Detail = "closed, and overridden by " + in.Facts.Manual.RequestedBy
+		default:
 			link.Detail = whyOpen(answer.Name, in, explanation.Asked)
 		}
 		links = append(links, link)
@@ -48,14 +49,14 @@ func whyOpen(name gate.Name, in Input, asked gate.Input) string {
 		}
 		return "no dry run"
 	case gate.LinkSchedule:
-		return openSchedule(in, asked)
+		return openSchedule(asked)
 	case gate.LinkMissing:
 		if len(asked.Missing) > 0 {
 			return "asked only for stale Pods; missing: " + strings.Join(asked.Missing, ", ")
 		}
 		return "all that new Pods need exists"
 	case gate.LinkOwner, gate.LinkSyncWindows, gate.LinkSync:
-		return ownerAllows(in, asked)
+		return ownerAllows(asked)
 	case gate.LinkQuiet:
 		period, _ := asked.Scope.Quiet()
 		return waited(asked, period, fmt.Sprintf("the last change came %s ago, and the quiet period is %s",
@@ -67,7 +68,7 @@ func whyOpen(name gate.Name, in Input, asked gate.Input) string {
 		return waited(asked, asked.Scope.MinInterval(), fmt.Sprintf("the last restart was at %s, and the minimum interval has passed",
 			asked.Last.At.UTC().Format(time.RFC3339)))
 	case gate.LinkBudget:
-		return budgetsAllow(in, asked)
+		return budgetsAllow(asked)
 	case gate.LinkCanary:
 		return canariesAllow(in, asked)
 	case gate.LinkConcurrency:
@@ -91,16 +92,12 @@ func waited(asked gate.Input, period time.Duration, passed string) string {
 	}
 }
 
-func openSchedule(in Input, asked gate.Input) string {
+func openSchedule(asked gate.Input) string {
 	var until time.Time
 	windows := 0
 	for _, p := range asked.Scope.Policies {
 		windows += len(p.Schedule.Windows())
-		switch {
-		case p.Schedule.Open(asked.Now):
-		case asked.Override:
-			return "closed, and overridden by " + in.Facts.Manual.RequestedBy
-		default:
+		if !p.Schedule.Open(asked.Now) {
 			return "closed, and passed by schedule.expiry: the certificate ends at " + asked.CertificateEndsAt.UTC().Format(time.RFC3339)
 		}
 		if closing, closes := p.Schedule.NextClosing(asked.Now, asked.Now.Add(schedule.Horizon)); closes {
@@ -117,14 +114,11 @@ func openSchedule(in Input, asked gate.Input) string {
 	}
 }
 
-func ownerAllows(in Input, asked gate.Input) string {
+func ownerAllows(asked gate.Input) string {
 	if len(asked.Scope.Providers()) == 0 {
 		return "no policy asks a GitOps tool"
 	}
-	if asked.Override {
-		return "overridden by " + in.Facts.Manual.RequestedBy
-	}
-	if owner := gate.OwnerOf(asked.Scope, &in.Facts.Owners); owner != nil {
+	if owner := gate.OwnerOf(asked.Scope, &asked.Owners); owner != nil {
 		return fmt.Sprintf("%s %s/%s allows it", owner.Kind, owner.Namespace, owner.Name)
 	}
 	return "answered by the link before"
@@ -135,12 +129,10 @@ func unused(name gate.Name, in Input) bool {
 	return name == gate.LinkBudget && len(in.Facts.Budgets.Selecting) == 0 || name == gate.LinkCanary && in.Facts.Scope.Canaries() == 0
 }
 
-func budgetsAllow(in Input, asked gate.Input) string {
+func budgetsAllow(asked gate.Input) string {
 	switch {
 	case !asked.Scope.RespectsBudgets():
 		return "the policies ignore budgets"
-	case asked.Override:
-		return "overridden by " + in.Facts.Manual.RequestedBy
 	case asked.Budget != "":
 		return "asked only for stale Pods; " + asked.Budget
 	default:
@@ -149,9 +141,6 @@ func budgetsAllow(in Input, asked gate.Input) string {
 }
 
 func canariesAllow(in Input, asked gate.Input) string {
-	if asked.Override {
-		return "overridden by " + in.Facts.Manual.RequestedBy
-	}
 	role := asked.Canaries.Role()
 	if r := in.Request; role == "" && r != nil && r.Status.CurrentRollout != nil && r.Status.Ready().Status != metav1.ConditionTrue &&
 		!r.Status.Phase.Waiting() {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -25,7 +26,7 @@ type Input struct {
 	Settings  request.Settings
 	// Request of the workload, nil for none.
 	Request *v1alpha1.KickRequest
-	Facts   request.Facts
+	Facts   assess.Facts
 	// References are the sources that the Pod template consumes.
 	References []deps.Reference
 	// Standings holds the sources that need an explanation. All others count.
@@ -36,6 +37,14 @@ type Input struct {
 	Blind bool
 	// Guessed is true if the user may not read some source. It is then unknown whether the source exists and KICK has read it.
 	Guessed bool
+}
+
+// Status is that of the request, nil without one.
+func (in Input) Status() *v1alpha1.KickRequestStatus {
+	if in.Request == nil {
+		return nil
+	}
+	return &in.Request.Status
 }
 
 // SourceState is the standing of a source with its reason.
@@ -55,22 +64,20 @@ func Of(in Input) Report {
 	if !in.Facts.Scope.Managed() {
 		r.Policies = nil
 	}
-	var status v1alpha1.KickRequestStatus
 	if in.Request != nil {
-		status = in.Request.Status
-		r.Request, r.History = requestOf(in.Request), status.History
+		r.Request, r.History = requestOf(in.Request), in.Request.Status.History
 	}
 	if !in.Facts.Scope.Managed() && in.Request == nil {
 		r.Verdict = Verdict{Undecided, "not judged: no policy selects the workload"}
 		r.Decision = Decision{Action: ActionNothing, Message: "no KickPolicy of the namespace selects the workload"}
 		return r
 	}
-	explanation := request.Explain(status, in.Facts, in.Settings, in.Now)
-	r.Evidence = evidenceOf(explanation.Evidence)
-	if latest := explanation.Latest; !latest.IsZero() {
+	explanation := request.Explain(in.Status(), in.Facts, in.Settings, in.Now)
+	r.Evidence = evidenceOf(explanation.Proofs)
+	if latest := explanation.Changes.Latest(); !latest.IsZero() {
 		r.LatestChange = &latest
 	}
-	r.Verdict = verdictOf(in, explanation)
+	r.Verdict = verdictOf(in, explanation.Review)
 	r.Gate = linksOf(in, explanation)
 	r.Decision = decisionOf(in, explanation)
 	return r
@@ -205,61 +212,58 @@ func readingLines(line freshness.Line) []string {
 	return lines
 }
 
-func verdictOf(in Input, explanation request.Explanation) Verdict {
-	switch {
+// verdictOf puts the review into words.
+func verdictOf(in Input, review assess.Review) Verdict {
+	const lacks = "some Pod does not provably carry the last change of a source it reads"
+	switch older := len(review.Lacked) > 0; {
 	case in.Blind:
 		return Verdict{Undecided, "the change times of the sources cannot be read"}
 	case !in.Facts.Scope.Managed():
 		return Verdict{Undecided, "not judged: no policy selects the workload any more"}
-	case !in.Facts.Evidence.PodsRead && explanation.Older:
+	case older && !in.Facts.Evidence.PodsRead:
 		return Verdict{Undecided, "the Pods cannot be seen"}
-	case len(explanation.Evidence) == 0:
+	case len(review.Proofs) == 0:
 		return Verdict{Undecided, "no change of a source that counts is on record"}
-	case explanation.Older && !in.Facts.Evidence.Rollout.Complete:
-		return Verdict{Stale, "some Pod does not provably carry the last change of a source it reads, " +
-			"and the rollout is not complete"}
-	case explanation.Older && !explanation.Stale:
+	case older && !review.Rollout.Complete:
+		return Verdict{Stale, lacks + ", and the rollout is not complete"}
+	case older && len(review.Brings) == 0:
 		return Verdict{Stale, "Pods that the partition keeps on an older template run without the last change, " +
 			"and a restart does not reach them"}
-	case explanation.Older:
-		return Verdict{Stale, "some Pod does not provably carry the last change of a source it reads"}
-	case len(explanation.Leaving) > 0:
-		return Verdict{Stale, leaving(explanation)}
-	case len(in.Facts.Reborn) > 0:
-		return Verdict{Undecided, request.Caveat(in.Facts.Reborn)}
+	case older:
+		return Verdict{Stale, lacks}
+	default:
+		return carriedVerdict(in, review)
+	}
+}
+
+// carriedVerdict is the verdict where no staying Pod is older than a change.
+func carriedVerdict(in Input, review assess.Review) Verdict {
+	const staying = "all Pods that stay carry the last change of each source they read, and "
+	switch {
+	case len(review.Leaving.Pods) > 0:
+		return Verdict{Stale, staying + "old ones are still shutting down: " + strings.Join(review.Leaving.Pods, ", ")}
+	case len(review.Except.Overdue) > 0:
+		return Verdict{Stale, staying + "it is not known whether old ones still run: " + strings.Join(review.Except.Overdue, ", ")}
+	case review.Except.Any():
+		return Verdict{Undecided, review.Sentence()}
 	case toRead(in) != "":
 		return Verdict{Undecided, "every change that KICK has read is carried, and " + toRead(in)}
-	case explanation.Asked.Stale: // A restart may follow although no Pod is older.
+	case len(review.Brings) > 0:
 		return Verdict{Undecided, "no Pod lacks a change, but one came after the template of a rollout that is not complete"}
 	default:
 		return Verdict{Fresh, "every running Pod carries the last change of each source it reads"}
 	}
 }
 
-// leaving names the Pods that shut down and may run without a change.
-func leaving(explanation request.Explanation) string {
-	var names []string
-	for _, pod := range explanation.Leaving {
-		names = append(names, pod.Name)
-	}
-	text := "all Pods that stay carry the last change of each source they read, and old ones are still shutting down: "
-	if !explanation.Awaited {
-		text = "all Pods that stay carry the last change of each source they read, and it is not known whether old ones still run: "
-	}
-	return text + strings.Join(names, ", ")
-}
-
 func decisionOf(in Input, explanation request.Explanation) Decision {
 	if in.Blind {
 		return Decision{Action: ActionUnknown, Message: "the decision depends on the ledger" + quoteRequest(in.Request)}
 	}
-	if in.Request == nil {
-		if unneeded, ok := withoutRequest(in); ok {
-			return unneeded
-		}
+	if in.Request == nil && explanation.Situation == assess.AtRest {
+		return withoutRequest(in)
 	}
 	step := explanation.Step
-	if step.Need != request.NeedNothing {
+	if step.Need != assess.NeedNothing {
 		return Decision{Action: ActionUnknown, Message: "the decision depends on objects that could not be read" + quoteRequest(in.Request)}
 	}
 	ready := step.Status.Ready()
@@ -283,20 +287,15 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 	return decision
 }
 
-// withoutRequest returns the decision for a workload without a request. It returns false if the workload needs a request.
-func withoutRequest(in Input) (Decision, bool) {
-	stale, need := request.Warranted(in.Facts)
+// withoutRequest is the decision for a workload that needs no request.
+func withoutRequest(in Input) Decision {
 	switch {
-	case need != request.NeedNothing:
-		return Decision{Action: ActionUnknown, Message: "the decision depends on objects that could not be read"}, true
-	case stale:
-		return Decision{}, false
 	case toRead(in) != "":
-		return Decision{Action: ActionWait, Message: toRead(in)}, true
+		return Decision{Action: ActionWait, Message: toRead(in)}
 	case !in.Facts.Evidence.Rollout.Complete:
-		return Decision{Action: ActionNothing, Message: "a change leads to a request; Pods are judged when the rollout is complete"}, true
+		return Decision{Action: ActionNothing, Message: "a change leads to a request; Pods are judged when the rollout is complete"}
 	default:
-		return Decision{Action: ActionNothing, Message: "there is no request, and none is needed; the next change leads to one"}, true
+		return Decision{Action: ActionNothing, Message: "there is no request, and none is needed; the next change leads to one"}
 	}
 }
 

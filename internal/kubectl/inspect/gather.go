@@ -13,9 +13,9 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/gitops"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
@@ -58,7 +58,7 @@ func (r *factReader) note(format string, args ...any) {
 	r.notes = append(r.notes, fmt.Sprintf(format, args...))
 }
 
-func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (request.Facts, error) {
+func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Facts, error) {
 	gatherer := &facts.Gatherer{Scopes: scopes, Owners: r.owners, Now: r.cluster.Now}
 	g := gatherer.Begin(r.target)
 	if r.request != nil {
@@ -66,14 +66,14 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (request.Fa
 		g.Facts.Denied = r.denied()
 	}
 	if err := cmp.Or(g.Refresh(ctx), g.AskBudgets(ctx)); err != nil {
-		return request.Facts{}, err
+		return assess.Facts{}, err
 	}
 	g.Facts.Live, g.Facts.Writes = true, r.target.Writes()
 	g.Facts.Unobserved = g.Facts.Unobserved && r.HasLedger() // Only the ledger shows whether a source is unobserved.
 	r.askOwners(ctx, g)
-	needs := []request.Need{request.NeedRevision, request.NeedPods, request.NeedBudgetPods}
+	needs := []assess.Need{assess.NeedRevision, assess.NeedPods, assess.NeedBudgetPods}
 	if !g.Facts.Evidence.Rollout.Complete {
-		needs = append(needs, request.NeedObstacle, request.NeedStragglers)
+		needs = append(needs, assess.NeedObstacle, assess.NeedStragglers)
 	}
 	for _, need := range needs {
 		err := g.Supply(ctx, need)
@@ -81,7 +81,7 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (request.Fa
 		case apierrors.IsForbidden(err):
 			r.note("what runs under the workload: %s", reasonOf(err))
 		case err != nil:
-			return request.Facts{}, err
+			return assess.Facts{}, err
 		}
 	}
 	if g.Facts.Budgets.Forbidden {
@@ -95,12 +95,12 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (request.Fa
 }
 
 // denied is the API server's refusal of the stamp, as the request shows it.
-func (r *factReader) denied() request.Denial {
+func (r *factReader) denied() assess.Denial {
 	ready := r.request.Status.Ready()
 	if ready.Reason != v1alpha1.ReasonRestartDenied || r.request.Status.CurrentRollout == nil {
-		return request.Denial{}
+		return assess.Denial{}
 	}
-	return request.Denial{Stamp: r.request.Status.CurrentRollout.Stamp, Message: ready.Message, Until: r.cluster.Now().Add(time.Minute)}
+	return assess.Denial{Stamp: r.request.Status.CurrentRollout.Stamp, Message: ready.Message, Until: r.cluster.Now().Add(time.Minute)}
 }
 
 // askOwners reads the GitOps objects if a policy names a provider.
@@ -126,7 +126,7 @@ func (r *factReader) askOwners(ctx context.Context, g *facts.Gathering) {
 }
 
 // noteMissingLedger notes how an unreadable ledger limits the report. It returns true if no change time is known.
-func (r *factReader) noteMissingLedger(gathered request.Facts, fromRequest int) (blind bool) {
+func (r *factReader) noteMissingLedger(gathered assess.Facts, fromRequest int) (blind bool) {
 	switch {
 	case r.HasLedger() || r.previews() || !gathered.Scope.Managed():
 	case fromRequest > 0:

@@ -14,6 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/owner"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
@@ -22,7 +23,7 @@ import (
 
 // Settings returns the settings of the controllers. The TTL affects no decision before a request ends.
 func Settings(installed *installation.Manager) request.Settings {
-	return request.Settings{TTL: request.DefaultTTL, OverrideUnchecked: installed.WithoutWebhooks()}
+	return request.Settings{TTL: history.DefaultRequestTTL, OverrideUnchecked: installed.WithoutWebhooks()}
 }
 
 // Inspector gathers the facts of the workloads of one namespace.

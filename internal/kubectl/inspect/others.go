@@ -11,9 +11,11 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
@@ -25,20 +27,20 @@ func (r *factReader) askOthers(ctx context.Context, g *facts.Gathering) error {
 	}
 	usage := &gate.Usage{}
 	for key, other := range others {
-		if key != r.target.Key && request.Restarting(&other.Status) {
+		if key != r.target.Key && stored.Restarting(&other.Status) {
 			usage.Add(claimOf(ctx, g, key))
 		}
 	}
-	overrides := r.request != nil && request.ManualWaits(r.request) && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
+	overrides := r.request != nil && stored.WishWaits(r.request) && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
 	claim := gate.ClaimOf(r.target.Key.Namespace, g.Facts.Scope, g.Facts.Budgets.Selecting, overrides)
-	g.Facts.Room = request.Room{Asked: true, Full: usage.Full(claim, r.installed.MaxConcurrent())}
+	g.Facts.Room = assess.Room{Asked: true, Full: usage.Full(claim, r.installed.MaxConcurrent())}
 	if g.Facts.Scope.Canaries() == 0 {
 		return nil
 	}
 	err = g.AskPeers(ctx, func(_ context.Context, key workload.Key) (*v1alpha1.KickRequest, error) { return others[key], nil })
 	if apierrors.IsForbidden(err) {
 		r.note("the other consumers of the sources, among which are the canaries: %s", reasonOf(err))
-		g.Facts.Peers, err = &request.Peers{}, nil
+		g.Facts.Peers, err = &canary.Peers{}, nil
 	}
 	return err
 }

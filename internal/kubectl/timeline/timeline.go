@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -225,7 +225,7 @@ func (l *Lane) restart(status *v1alpha1.KickRequestStatus, current *v1alpha1.Rol
 		rollout.To = &current.ReplacedAt.Time
 	case status.Phase.Terminal() && status.CompletedAt != nil:
 		rollout.To = &status.CompletedAt.Time
-	case request.Restarting(status):
+	case stored.Restarting(status):
 		rollout.To, rollout.Going, rollout.Text = &now, true, "the Pods are being replaced"
 	default:
 		return // The request does not record when the rollout ended.
@@ -257,7 +257,7 @@ func (l *Lane) end(status *v1alpha1.KickRequestStatus) {
 	if status.CompletedAt != nil {
 		ends = append(ends, status.CompletedAt.Time)
 	}
-	replacing := request.Restarting(status) && (status.CurrentRollout == nil || status.CurrentRollout.ReplacedAt == nil)
+	replacing := stored.Restarting(status) && (status.CurrentRollout == nil || status.CurrentRollout.ReplacedAt == nil)
 	for i := range l.Items {
 		item := &l.Items[i]
 		goesOn := item.Kind == Wait && status.Phase.Waiting() || item.Kind == Rollout && replacing

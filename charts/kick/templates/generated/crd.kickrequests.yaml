@@ -534,6 +534,14 @@ spec:
                     description: revision is the ReplicaSet or ControllerRevision
                       of this rollout, known once it is complete.
                     type: string
+                  silentNodes:
+                    description: silentNodes names up to 256 nodes that were not ready
+                      when the request ended. An old Pod may still run there.
+                    items:
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
                   stamp:
                     description: |-
                       stamp is the value of the restartedAt annotation that KICK issues, RFC 3339 with nanoseconds. Empty when the
@@ -567,9 +575,17 @@ spec:
                     description: canary is the workload that the restart waits for,
                       such as deployment/web.
                     type: string
+                  endsAt:
+                    description: endsAt is when the quiet period or the minimum interval
+                      ends, RFC 3339 in UTC. A further change can move it.
+                    type: string
                   message:
                     description: message explains the wait.
                     type: string
+                  overridable:
+                    description: overridable is true if a restart by hand with an
+                      override passes this check.
+                    type: boolean
                   policies:
                     description: |-
                       policies names the policies that hold the restart, each with its kind, such as ClusterKickPolicy/freeze. For a limit on

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
 // Restart is a restart that was made.
@@ -62,17 +63,34 @@ func minInterval(input Input) *Block {
 	if !input.Now.Before(until) {
 		return nil
 	}
-	block := &Block{
-		Phase:     v1alpha1.PhaseWaitingForGate,
-		Reason:    v1alpha1.ReasonMinInterval,
-		RecheckAt: until,
-		transient: true,
-		Message: fmt.Sprintf("restarted at %s; the next restart may follow %s later",
-			input.Last.At.UTC().Format(time.RFC3339), interval),
-	}
+	block := timed(v1alpha1.ReasonMinInterval, until,
+		fmt.Sprintf("restarted at %s; the next restart may follow %s later", input.Last.At.UTC().Format(time.RFC3339), interval))
 	if input.Last.Streak > 0 {
 		block.Message += fmt.Sprintf(", since the sources keep changing (%d times in a row too soon); they are written by %s",
 			input.Last.Streak, input.Writers)
 	}
 	return block
+}
+
+// quiet waits for a pause in the changes, so that related changes cause one restart. MaxQuiet bounds the wait. A manual
+// restart does not wait.
+func quiet(input Input) *Block {
+	period, most := input.Scope.Quiet()
+	if period == 0 || input.Latest.IsZero() || input.Manual {
+		return nil
+	}
+	until := instant.Earliest(input.Latest.Add(period), input.Since.Add(most))
+	if !input.Now.Before(until) {
+		return nil
+	}
+	return timed(v1alpha1.ReasonQuietPeriod, until,
+		fmt.Sprintf("collecting changes until none has come for %s, for at most %s", period, most))
+}
+
+// timed is a wait that ends by itself.
+func timed(reason string, until time.Time, message string) *Block {
+	return &Block{
+		Phase: v1alpha1.PhaseWaitingForGate, Reason: reason, Message: message,
+		RecheckAt: until, EndsAt: until.UTC().Format(time.RFC3339), transient: true,
+	}
 }

@@ -1,4 +1,4 @@
-package request
+package canary
 
 import (
 	"testing"
@@ -7,24 +7,23 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// A workload without a running container counts as fresh. That must not send the next bad change to another workload.
+// A workload whose Pods came after the change counts as fresh. That must not send the next bad change to another workload.
 func TestACanaryThatStillCrashesTriesTheNextChangeToo(t *testing.T) {
 	at := func(second int64) []v1alpha1.SourceChange {
 		return []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "ca", ChangedAt: metav1.NewMicroTime(time.Unix(second, 0))}}
 	}
-	peer := &Peer{ID: canary.ID{Name: "shard"}, Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
+	peer := &Consumer{ID: ID{Name: "shard"}, Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 		Phase: v1alpha1.PhaseNoLongerRequired, CurrentRollout: &v1alpha1.Rollout{Stamp: "then", Covers: at(2)},
 		History: []v1alpha1.RestartRecord{{Sources: at(1), Result: v1alpha1.ReasonRolloutDeadlineExceeded}},
 	}}}
-	m, change := &machine{facts: Facts{Peers: &Peers{}}}, freshness.Changes{{Kind: v1alpha1.Secret, Name: "ca"}: time.Unix(2, 0)}
-	for recovered, want := range map[bool]canary.State{false: canary.Failed, true: canary.Aside} {
+	change := freshness.Changes{{Kind: v1alpha1.Secret, Name: "ca"}: time.Unix(2, 0)}
+	for recovered, want := range map[bool]State{false: Failed, true: Aside} {
 		peer.Rollout = rollout.State{Replicas: 1, Complete: recovered, Available: recovered}
-		if got := m.judgePeer(peer, change).State; got != want {
+		if got := peer.peer(change, false, Question{}).State; got != want {
 			t.Errorf("recovered: %v, state %d, want %d", recovered, got, want)
 		}
 	}

@@ -1,0 +1,93 @@
+package assess
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// Ending says how the Pods came to carry the changes.
+type Ending int
+
+// The endings.
+const (
+	NoRestartNeeded Ending = iota
+	RestartComplete
+	CompleteAfterAll
+	ReplacedByHand
+)
+
+// ownEnding is the ending of KICK's own restart.
+func ownEnding(s *subject) Ending {
+	switch history := s.status.History; {
+	case s.Rollout.OnDelete:
+		return ReplacedByHand
+	case s.Stage == stored.Failed, len(history) > 0 && history[0].Failure != "" && s.Restart != nil && s.Restart.Draft == nil:
+		return CompleteAfterAll
+	default:
+		return RestartComplete
+	}
+}
+
+// Restarted reports whether KICK's own restart brought the changes.
+func (e Ending) Restarted() bool { return e >= RestartComplete }
+
+// endings holds a claim with a place for its limits, and words that claim nothing.
+var endings = map[Ending]struct{ claim, done string }{
+	NoRestartNeeded:  {"every running Pod%s carries the latest change", "no Pod is older than the latest change"},
+	RestartComplete:  {"the restart is complete and every Pod%s carries the change", "the restart is complete"},
+	CompleteAfterAll: {"the restart is complete after all, and every Pod%s carries the change", "the restart is complete after all"},
+	ReplacedByHand:   {"every Pod%s was replaced and carries the change", "the Pods were replaced"},
+}
+
+// Exceptions are the Pods of which nothing is claimed.
+type Exceptions struct {
+	// Partition is true if Pods below a partition may lack a change.
+	Partition bool
+	// SilentNodes are the nodes that are not ready. An old Pod may still run there.
+	SilentNodes []string
+	// Overdue are the old Pods that have outlasted their grace period.
+	Overdue []string
+	// Reborn are the sources of which a kubelet may serve the copy of an immutable predecessor.
+	Reborn []deps.Source
+}
+
+// Any reports whether some Pod may run with old content.
+func (e Exceptions) Any() bool {
+	return e.Partition || len(e.SilentNodes)+len(e.Overdue)+len(e.Reborn) > 0
+}
+
+// Caveat says why no Pod provably carries the reborn sources, empty if there is none.
+func (e Exceptions) Caveat() string {
+	if len(e.Reborn) == 0 {
+		return ""
+	}
+	names := make([]string, len(e.Reborn))
+	for i, source := range e.Reborn {
+		names[i] = fmt.Sprintf("%s %s", source.Kind, source.Name)
+	}
+	return "Pods may have old content of the " + words.Some(names) + ": an immutable source was recreated under that name, and a kubelet " +
+		"serves its old copy while any Pod on its node uses the name; give the source a new name"
+}
+
+// Sentence says what the Pods carry, with all exceptions. The request, explain and wait all end with it.
+func (a Assessment) Sentence() string {
+	if caveat := a.Except.Caveat(); caveat != "" {
+		return endings[a.Ending].done + ", but " + caveat
+	}
+	var which, overdue string
+	if a.Except.Partition {
+		which = " above the partition"
+	}
+	if nodes := a.Except.SilentNodes; len(nodes) > 0 {
+		which += " except on nodes that are not ready (" + words.Some(nodes) + ")"
+	}
+	if pods := a.Except.Overdue; len(pods) > 0 {
+		overdue = ", except for " + strings.Join(pods, ", ") + ", whose time to shut down is over: its node does not confirm the end, " +
+			"so it may still run with the old content"
+	}
+	return fmt.Sprintf(endings[a.Ending].claim, which) + overdue
+}

@@ -1,0 +1,142 @@
+package assess
+
+import (
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+// Facts are what a decision looks at.
+type Facts struct {
+	// Generation of the request's spec.
+	RequestGeneration int64
+
+	Namespace string
+	// Scope is what the policies say about the workload.
+	Scope policy.Scope
+	Observed
+	// Manual is the restart that a person asked for, nil for none.
+	Manual *v1alpha1.ManualRestart
+
+	// Owners is what the GitOps tools say about the workload, where a policy asks them.
+	Owners gitops.Facts
+
+	// Stamp is the restartedAt annotation on the Pod template, whoever wrote it.
+	Stamp string
+	// Live is true if the workload was read from the API server, or if the stamp will be bound to the cached version.
+	Live bool
+	// Writes are the last writes of others to the workload, where they are known.
+	Writes []rollout.Write
+	// ProgressedAt is when the counts of the rollout last got better, or later. It is zero if unknown.
+	ProgressedAt time.Time
+	// Room is supplied for NeedRoom.
+	Room    Room
+	Budgets Budgets
+	// Peers are supplied for NeedPeers.
+	Peers *canary.Peers
+	// Obstacle is supplied for NeedObstacle.
+	Obstacle Obstacle
+	// Stragglers are supplied for NeedStragglers.
+	Stragglers *rollout.Stragglers
+	// Evidence is what was read about rollout, revision and Pods.
+	Evidence freshness.Evidence
+
+	// Issued is the stamp that this process has written to the template, if any. It tells a stamp that was removed
+	// from one that was never written.
+	Issued string
+	// Denied is the API server's last refusal of the stamp, the zero value for none.
+	Denied Denial
+}
+
+// Concerning returns the facts as they would be if only some changes had been made.
+func (f Facts) Concerning(observed Observed, wish *v1alpha1.ManualRestart) Facts {
+	f.Observed, f.Manual = observed, wish
+	return f
+}
+
+// Observed holds the records of the sources in the scope of a workload.
+type Observed struct {
+	// Changes are the recorded change times.
+	Changes freshness.Changes
+	// Debuts holds what each change brought into being, nil for nothing.
+	Debuts map[deps.Source]*observation.Debut
+	// Reborn lists the sources that replaced an immutable source of the same name.
+	Reborn []deps.Source
+	// Returned are the changes that only brought back the content of an emptied Secret.
+	Returned map[deps.Source]*observation.Return
+	// Renewals are the certificates that each source has held.
+	Renewals map[deps.Source][]observation.Certificate
+	// Keys are the change times of the consumed keys, for sources with granularity Key.
+	Keys map[deps.Source]map[string]time.Time
+	// Writers are the field managers that own the content of the sources.
+	Writers map[deps.Source]string
+	// Missing names the absent sources and keys that new Pods need to start.
+	Missing []string
+	// Unread names the sources that were written after KICK last read them.
+	Unread []string
+	// Unobserved is true while a source in scope exists that has no record yet.
+	Unobserved bool
+}
+
+// Room is the answer to the question whether one more workload may restart now.
+type Room struct {
+	Asked bool
+	// Full says which limit is reached, empty for none.
+	Full string
+}
+
+// Budgets are the PodDisruptionBudgets of a workload.
+type Budgets struct {
+	Selecting []disruption.Budget
+	// PodsRead is true once NeedBudgetPods is supplied.
+	PodsRead bool
+	// Forbidden is true if the budgets may not be listed.
+	Forbidden bool
+}
+
+// Obstacle is the answer to the question why a rollout does not complete.
+type Obstacle struct {
+	Asked bool
+	// Text is empty if nothing is to be seen.
+	Text string
+}
+
+// Denial is a refusal that is not worth another try for a while.
+type Denial struct {
+	Stamp   string
+	Message string
+	Until   time.Time
+}
+
+// Need names what a decision lacks.
+type Need int
+
+// What a decision may ask for.
+const (
+	// NeedNothing: the step is complete.
+	NeedNothing Need = iota
+	// NeedLive: the workload has to be read from the API server.
+	NeedLive
+	// NeedRevision: the current revision has to be looked up.
+	NeedRevision
+	// NeedPods: the live Pods have to be listed.
+	NeedPods
+	// NeedStragglers: the Pods and nodes that hold up the rollout have to be found.
+	NeedStragglers
+	// NeedRoom: the restart has to be counted against the limits on concurrent restarts.
+	NeedRoom
+	// NeedObstacle: the cause of a stuck rollout has to be found.
+	NeedObstacle
+	// NeedBudgetPods: the Pods under the doubtful budgets have to be listed.
+	NeedBudgetPods
+	// NeedPeers: the workloads that share a change have to be looked up.
+	NeedPeers
+)

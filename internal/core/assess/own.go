@@ -1,0 +1,129 @@
+package assess
+
+import (
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+const (
+	// quickRollout is how long KICK does not follow the steps of a rollout. Most rollouts end sooner, and each step would cost a write.
+	quickRollout = 30 * time.Second
+	// MaxAttempts is how often a stamp that somebody removes is issued again.
+	MaxAttempts = 3
+	// removalPause is the pause before a removed stamp is issued again for the first time; it triples each time.
+	removalPause = 10 * time.Second
+)
+
+// ownRollout assesses the rollout of KICK's own stamp.
+func ownRollout(s *subject) Assessment {
+	switch {
+	case s.Rollout.OnDelete:
+		return replacement(s)
+	case s.Rollout.Complete:
+		return rolledOut(s, ownEnding(s))
+	case s.Rollout.Failed:
+		return ownStuck(s)
+	case s.Rollout.Paused:
+		return s.is(PausedMidway)
+	}
+	a, wish := underWay(s), judgeWish(s)
+	if needFor[wish.Outcome] != NeedNothing {
+		return s.needs(needFor[wish.Outcome])
+	}
+	if a.Situation == OwnRollout && wish.Outcome == freshness.Stale {
+		a.Situation = WishedMidway
+		return callFor(a, freshness.JudgeTemplate(s.Changes, s.evidence))
+	}
+	return a
+}
+
+// underWay follows KICK's own rollout for as long as it makes progress.
+func underWay(s *subject) Assessment {
+	if slow := s.Restart.StartedAt.Add(min(quickRollout, s.facts.Scope.RolloutDeadline()/2)); s.now.Before(slow) {
+		return s.until(OwnRollout, slow)
+	}
+	switch pace := paceOf(s, ownStep); {
+	case pace.need != NeedNothing:
+		return s.needs(pace.need)
+	case pace.stuck:
+		return ownStuck(s.paced(pace))
+	default:
+		return s.paced(pace).until(OwnRollout, pace.again)
+	}
+}
+
+// replacement follows a rollout whose Pods somebody else replaces, so it has no deadline. Pods that come later start from the present
+// content anyway, so a change during the wait needs no further stamp.
+func replacement(s *subject) Assessment {
+	if !s.Rollout.Complete {
+		return s.is(AwaitingReplacement)
+	}
+	changes := s.andCovered()
+	switch verdict := freshness.Judge(changes, s.evidence); verdict.Outcome {
+	case freshness.Stale:
+		return s.is(AwaitingReplacement)
+	case freshness.Fresh:
+		return carried(s, changes, ownEnding(s))
+	default:
+		return s.needs(needFor[verdict.Outcome])
+	}
+}
+
+// ownStuck assesses a rollout of KICK's that makes no progress. A newer change may be the cure, and calls for a restart.
+func ownStuck(s *subject) Assessment {
+	switch verdict := freshness.JudgeTemplate(s.Changes, s.evidence); verdict.Outcome {
+	case freshness.Stale:
+		return callFor(s.is(Stale), verdict)
+	case freshness.Fresh:
+		return stuck(s)
+	default:
+		return s.needs(needFor[verdict.Outcome])
+	}
+}
+
+// stuck makes sure that the failure can name its cause.
+func stuck(s *subject) Assessment {
+	if !s.facts.Obstacle.Asked {
+		return s.needs(NeedObstacle)
+	}
+	return s.is(Stuck)
+}
+
+// stampGone assesses a restart whose stamp somebody has removed. Only time tells a person from a tool: tools act within moments, people
+// after they have seen new Pods fail. The pause for a tool grows with each attempt, and the last attempt has none.
+func stampGone(s *subject) Assessment {
+	late := !s.now.Before(s.Restart.StartedAt.Add(quickRollout))
+	if underWay := s.Stage == stored.RollingOut || s.Stage == stored.PausedMidway; s.Stamp == Removed && late && underWay && len(s.Open) == 0 {
+		return takenBack(s)
+	}
+	pause := removalPause
+	for range s.Restart.Attempts {
+		pause *= 3
+	}
+	if next := s.Restart.StartedAt.Add(pause); s.Restart.Attempts < MaxAttempts && s.now.Before(next) {
+		return s.issued().until(StampRemoved, next)
+	}
+	return unstamped(s.issued())
+}
+
+// takenBack assesses a restart whose stamp a person has removed. That was a rollback unless the new template brings the change.
+func takenBack(s *subject) Assessment {
+	switch {
+	case !s.evidence.RevisionRead:
+		return s.needs(NeedRevision)
+	case s.evidence.Revision == nil && s.Rollout.Paused:
+		return unstamped(s) // A new template has no revision before the Deployment is resumed.
+	case s.evidence.Revision == nil:
+		return underWay(s) // The workload controller has yet to see the template, which may be a new one.
+	}
+	switch verdict := judge(s.Changes, s.evidence); verdict.Outcome {
+	case freshness.Stale:
+		return s.is(RolledBack)
+	case freshness.Fresh:
+		return unstamped(s)
+	default:
+		return s.needs(needFor[verdict.Outcome])
+	}
+}

@@ -1,0 +1,137 @@
+package assess
+
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+// A long rollout is not a failed rollout: a DaemonSet takes longer in a larger cluster. A rollout is stuck only after a whole deadline
+// without progress.
+
+const (
+	// stillness is the time without progress after which KICK looks for the cause.
+	stillness = time.Minute
+	// shortestWatch is how long KICK watches an unknown rollout before calling it stuck. The rollout may have just begun.
+	shortestWatch = 10 * time.Second
+	// recheckUnseen is the pause while the workload controller has yet to see the template.
+	recheckUnseen = time.Minute
+)
+
+// Progress says how far an incomplete rollout has come.
+type Progress struct {
+	// Record is what the request is to remember, nil for nothing.
+	Record *v1alpha1.Progress
+	// Followed is true once the steps of the rollout count.
+	Followed bool
+	// Minor is true if the record is not worth a write of its own, because the last one is less than a quarter of the deadline old.
+	Minor bool
+}
+
+// pace is the judgement of an incomplete rollout.
+type pace struct {
+	Progress
+	need Need
+	// stuck is true after a whole deadline without progress. again is when to look again.
+	stuck bool
+	again time.Time
+}
+
+// paceOf judges the present rollout. If no progress is on record, firstStep estimates the time of the last step.
+func paceOf(s *subject, firstStep func(*subject) (time.Time, Need)) pace {
+	p, revision := pace{Progress: Progress{Record: s.Progress.Record, Followed: true}}, s.evidence.Revision
+	switch known := p.Record; {
+	case !s.evidence.RevisionRead:
+		return pace{need: NeedRevision}
+	case revision == nil:
+		p.again = s.now.Add(recheckUnseen)
+		return p
+	case known == nil || known.Revision != revision.Name:
+		at, need := firstStep(s)
+		if need != NeedNothing {
+			return pace{need: need}
+		}
+		p.Record = recordOf(revision.Name, s.Rollout.Progress, at)
+	case s.Rollout.Progress.Beyond(countsOf(known)): // A Pod that is lost or unready and then comes back is no progress.
+		p.Record = recordOf(revision.Name, s.Rollout.Progress.Furthest(countsOf(known)), stepAfter(s, known.MadeAt.Time))
+		p.Minor = true
+	}
+	if p.again = p.Record.MadeAt.Add(min(stillness, s.facts.Scope.RolloutDeadline()/2)); !s.now.Before(p.again) {
+		p = standingStill(s, p)
+	}
+	p.Minor = p.Minor && s.Progress.Record != nil && s.Progress.Record.Revision == revision.Name &&
+		s.now.Before(s.Progress.Record.MadeAt.Add(s.facts.Scope.RolloutDeadline()/4))
+	return p
+}
+
+// standingStill judges a rollout whose counts have not moved for a while. Its Pods may show steps that the counts hide.
+func standingStill(s *subject, p pace) pace {
+	pods, deadline, record := s.facts.Stragglers, s.facts.Scope.RolloutDeadline(), *p.Record
+	if pods == nil {
+		return pace{need: NeedStragglers}
+	}
+	p.Record = &record
+	if pods.Ready > record.Available {
+		record.Available, record.MadeAt = pods.Ready, metav1.NewMicroTime(instant.Plausible(s.now, record.MadeAt.Time, pods.MovedAt))
+	}
+	if s.now.Before(pods.LeaveBy) { // An old Pod shuts down. The next look comes well before the deadline, which begins anew.
+		record.MadeAt, p.Minor, p.again = metav1.NewMicroTime(s.now), true, s.now.Add(deadline/2)
+		return p
+	}
+	if pods.LeaveBy.After(record.MadeAt.Time) { // The Pod takes this date along when it goes.
+		record.MadeAt = metav1.NewMicroTime(pods.LeaveBy)
+	}
+	if !s.facts.Obstacle.Asked {
+		return pace{need: NeedObstacle}
+	}
+	end := instant.Plausible(s.now, record.MadeAt.Time).Add(deadline)
+	p.stuck, p.again = !s.now.Before(end), s.now.Add(deadline/3) // What stands in the way may change.
+	if end.Before(p.again) {
+		p.again = end
+	}
+	return p
+}
+
+func recordOf(revision string, counts rollout.Progress, at time.Time) *v1alpha1.Progress {
+	return &v1alpha1.Progress{
+		Revision: revision, MadeAt: metav1.NewMicroTime(at), Replaced: counts.Replaced, Available: counts.Available, Remaining: counts.Remaining,
+	}
+}
+
+func countsOf(known *v1alpha1.Progress) rollout.Progress {
+	return rollout.Progress{Replaced: known.Replaced, Available: known.Available, Remaining: known.Remaining}
+}
+
+// stepAfter dates a step that was made after an instant and is not on record. A look may come long after the step.
+func stepAfter(s *subject, after time.Time) time.Time {
+	if s.facts.ProgressedAt.IsZero() {
+		return s.now
+	}
+	return instant.Plausible(s.now, after, s.facts.ProgressedAt)
+}
+
+// ownStep dates the last step of KICK's own restart.
+func ownStep(s *subject) (time.Time, Need) {
+	began := instant.Plausible(s.now, s.Restart.StartedAt.Time, s.evidence.Revision.CreatedAt)
+	if s.Rollout.Progress.Replaced > 0 {
+		return stepAfter(s, began), NeedNothing
+	}
+	return began, NeedNothing
+}
+
+// otherStep estimates the last step of somebody else's rollout at first sight. That rollout may have been stuck for days.
+func otherStep(s *subject) (time.Time, Need) {
+	switch deadline := s.facts.Scope.RolloutDeadline(); {
+	case s.wasPaused():
+		return s.now, NeedNothing // It has just been resumed.
+	case s.facts.Stragglers == nil:
+		return time.Time{}, NeedStragglers
+	default:
+		watched := s.now.Add(min(shortestWatch, deadline/2) - deadline)
+		return instant.Plausible(s.now, s.evidence.CreatedAt, s.evidence.Revision.CreatedAt, s.facts.Stragglers.MovedAt, watched), NeedNothing
+	}
+}

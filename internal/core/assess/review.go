@@ -1,0 +1,79 @@
+package assess
+
+import "github.com/kick-dev/kick/internal/core/freshness"
+
+// Review is an assessment with its proofs. It is meant for complete facts: revision and Pods, whether or not the situation asks for them.
+// Due describes the restart that may follow, even where a rollout has to end first.
+type Review struct {
+	Assessment
+	// Proofs holds the evidence for each change, newest first.
+	Proofs []freshness.Line
+	// Lacked are the changes that a staying Pod may lack.
+	Lacked freshness.Changes
+}
+
+// Review adds the proofs.
+func (a Assessment) Review() Review {
+	s := a.subject
+	r := Review{Assessment: a, Proofs: freshness.Explain(a.Changes, s.evidence), Lacked: freshness.Changes{}}
+	for _, proof := range r.Proofs {
+		if proof.Proof == freshness.Unproven {
+			r.Lacked[proof.Source] = proof.ChangedAt
+		}
+	}
+	if a.Situation != Fresh && a.Situation != Draining {
+		r.Assessment = withLeftovers(a, a.Changes, a.Ending)
+	}
+	if brings := curable(s, r.Lacked); len(a.Brings) == 0 && len(brings) > 0 {
+		foreseen := callFor(a, freshness.Verdict{Stale: brings})
+		r.Due, r.Wish = foreseen.Due, foreseen.Wish
+		r.Brings = brings
+	}
+	return r
+}
+
+// curable returns the changes that a restart would bring, given the changes that some Pods lack.
+func curable(s *subject, lacked freshness.Changes) freshness.Changes {
+	switch {
+	case s.Rollout.Complete && !s.Rollout.Partial:
+		return lacked
+	case s.Stamp == OnTemplate && !s.Rollout.Complete: // The Pods of that restart may not even have been created.
+		return freshness.JudgeTemplate(s.Changes, s.evidence).Stale
+	default:
+		return freshness.JudgeTemplate(lacked, s.evidence).Stale
+	}
+}
+
+// Delivery says whether somebody who waits for the changes can stop.
+type Delivery int
+
+// The deliveries.
+const (
+	// UnderWay means that the changes may yet reach the Pods.
+	UnderWay Delivery = iota
+	// Delivered means that Sentence holds.
+	Delivered
+	// Undeliverable means that the restart has failed, and KICK makes no other one for these changes.
+	Undeliverable
+)
+
+// Delivery concludes the review.
+func (r Review) Delivery() Delivery {
+	excepted := r.Rollout.Complete && r.Rollout.Partial // The situation is Stale if a restart could reach these Pods.
+	carried := (len(r.Lacked) == 0 || excepted && r.Situation == AtRest) && len(r.Leaving.Pods) == 0
+	switch r.Situation {
+	case Fresh, Sourceless:
+		return Delivered
+	case AtRest:
+		if carried {
+			return Delivered
+		}
+	case Failed, FailureObsolete:
+		if carried && r.Rollout.Complete {
+			return Delivered
+		}
+		return Undeliverable
+	default:
+	}
+	return UnderWay
+}

@@ -1,0 +1,60 @@
+package assess
+
+import (
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// Standing says where the stamp of the restart on record is.
+type Standing int
+
+const (
+	// Undecided means that no restart is on record.
+	Undecided Standing = iota
+	// Decided means that the restart is on record, and its stamp has not been on the template.
+	Decided
+	// Preempted means that a later stamp reached the template first, from a person or another replica.
+	Preempted
+	// OnTemplate means that the template carries the stamp. Only the template can prove that, never the status.
+	OnTemplate
+	// Removed means that the stamp was on the template and is gone.
+	Removed
+	// Replaced means that the stamp was on the template, and a later stamp took its place.
+	Replaced
+)
+
+func standingOf(record *v1alpha1.Rollout, facts *Facts, now time.Time) Standing {
+	if record == nil || record.Stamp == "" {
+		return Undecided
+	}
+	ours, present := stored.TimeOf(record.Stamp), stored.TimeOf(facts.Stamp)
+	later := !ours.IsZero() && present.After(ours) && !present.After(now)
+	issued := record.Issued || record.Stamp == facts.Issued
+	switch {
+	case record.Stamp == facts.Stamp:
+		return OnTemplate
+	case issued && later:
+		return Replaced
+	case issued:
+		return Removed
+	case later:
+		return Preempted
+	default:
+		return Decided
+	}
+}
+
+// Unwritten reports whether the restart was decided and never made.
+func (s Standing) Unwritten() bool { return s == Decided || s == Preempted }
+
+// Written reports whether the stamp is on the template, or has been.
+func (s Standing) Written() bool { return s >= OnTemplate }
+
+// Unsettled reports whether a restart is under way, or is on record and missing from a template with the given stamp. A cache cannot
+// tell what became of such a restart.
+func Unsettled(status *v1alpha1.KickRequestStatus, stamp string) bool {
+	last := status.CurrentRollout
+	return stored.StageOf(status).Executing() || last != nil && last.Stamp != "" && last.Stamp != stamp
+}

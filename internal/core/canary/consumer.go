@@ -1,0 +1,170 @@
+package canary
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// Consumer is what is on record about a workload that consumes a source.
+type Consumer struct {
+	ID
+	Labelled bool
+	Scope    policy.Scope
+	Rollout  rollout.State
+	// Stamp is the annotation on its Pod template.
+	Stamp string
+	// Request is nil for a workload that needs no restart.
+	Request *v1alpha1.KickRequest
+	// Reference is its use of the source, and ChangedAt the last change that counts for it.
+	Reference deps.Reference
+	ChangedAt time.Time
+}
+
+// Foreseen returns the consumer as it would be if all consumers were free to restart. It returns false if the consumer takes no part.
+func (c *Consumer) Foreseen() (Peer, bool) {
+	state := Due
+	if c.Rollout.OnDelete || c.Rollout.Paused {
+		state = Held
+	}
+	return c.in(state), c.Scope.Managed() && c.takesPart() && c.Rollout.Replicas > 0
+}
+
+// takesPart reports whether the consumer can be a canary or wait for one.
+func (c *Consumer) takesPart() bool { return c.Scope.Canaries() > 0 || c.Labelled }
+
+func (c *Consumer) in(state State) Peer {
+	return Peer{ID: c.ID, State: state, Labelled: c.Labelled, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas}
+}
+
+// peer says how far the consumer has come with a change.
+func (c *Consumer) peer(change freshness.Changes, self bool, q Question) Peer {
+	peer := c.in(Aside)
+	peer.Follows = c.stage() == stored.Following
+	switch try := c.tryOf(change); {
+	case try != nil:
+		peer.State, peer.TriedAt = c.outcomeOf(try, q), try.at
+	case c.Rollout.Replicas == 0:
+	case self && !c.Rollout.OnDelete:
+		peer.State = Due // Its stored status is older than this decision.
+	case c.needs(change) && !c.held(q.Now):
+		peer.State = Due
+	case !q.Available: // The asking workload is down already, and may be what holds this one.
+	case c.needs(change) || !c.Rollout.Available:
+		peer.State = Held
+	}
+	return peer
+}
+
+func (c *Consumer) stage() stored.Stage {
+	if c.Request == nil {
+		return stored.New
+	}
+	return stored.StageOf(&c.Request.Status)
+}
+
+// try sums up the restarts of a consumer since a change.
+type try struct {
+	// at is the start of the first.
+	at time.Time
+	// succeeded is true if one of them completed. movedOn is true if another restart has followed that one.
+	succeeded, movedOn bool
+	// failed is true if the last one has failed, even if it completed later.
+	failed bool
+}
+
+// tryOf returns nil unless KICK has restarted the consumer with the change, or is writing that stamp.
+func (c *Consumer) tryOf(change freshness.Changes) (found *try) {
+	if c.Request == nil || len(stored.Uncovered(&c.Request.Status, change)) > 0 {
+		return nil
+	}
+	status := &c.Request.Status
+	for i, record := range slices.Backward(status.History) {
+		if found == nil && len(change.Without(freshness.Coverage{Changes: stored.Changes(record.Sources)})) == 0 {
+			found = &try{at: record.StartedAt.Time}
+		}
+		if found != nil && !found.succeeded {
+			found.succeeded, found.movedOn, found.failed = record.Result == v1alpha1.ReasonSucceeded, i > 0, record.Failure != ""
+		}
+	}
+	switch {
+	case found != nil:
+		return found
+	case c.stamped(): // The history does not have the restart yet, or does not name all its sources.
+		return &try{at: stored.TimeOf(status.CurrentRollout.Stamp), succeeded: c.stage() == stored.Succeeded}
+	case c.stillCrashes(change):
+		return &try{at: status.History[0].StartedAt.Time, failed: true}
+	default:
+		return nil
+	}
+}
+
+// stillCrashes reports whether the consumer is down since a restart for an earlier change of the source. It needs no other restart,
+// because its Pods came after the change.
+func (c *Consumer) stillCrashes(change freshness.Changes) bool {
+	history := c.Request.Status.History
+	if c.stage() != stored.Unneeded || c.Rollout.Complete || len(history) == 0 {
+		return false
+	}
+	return history[0].Result != v1alpha1.ReasonSucceeded && slices.ContainsFunc(history[0].Sources, func(s v1alpha1.SourceChange) bool {
+		return !change[deps.Source{Kind: s.Kind, Name: s.Name}].IsZero()
+	})
+}
+
+// stamped reports whether the restart on record was made, or is being written.
+func (c *Consumer) stamped() bool {
+	last := c.Request.Status.CurrentRollout
+	return c.stage() != stored.Unneeded && last.Stamp != "" &&
+		(last.Issued || last.Attempts > 0 || last.Stamp == c.Stamp || stored.Restarting(&c.Request.Status))
+}
+
+// outcomeOf says what became of a try. Only serving Pods prove a change: a rollout also completes if it is scaled to zero.
+func (c *Consumer) outcomeOf(try *try, q Question) State {
+	switch stage := c.stage(); {
+	case q.waives(c.Request), try.succeeded && try.movedOn, c.Rollout.Available && (try.succeeded || c.recovered()):
+		return Passed
+	case stage.Executing():
+		return Trying
+	case try.failed, stage == stored.Failed, c.Rollout.Replicas == 0:
+		return Failed
+	case try.succeeded, stage == stored.AwaitingRollout, stage == stored.AwaitingResume:
+		return Trying
+	default:
+		return Failed
+	}
+}
+
+// recovered reports whether the consumer has rolled out the change after its request stopped following the restart.
+func (c *Consumer) recovered() bool {
+	stage := c.stage()
+	if !c.Rollout.Complete || stage.Executing() || stage == stored.Failed {
+		return false
+	}
+	return stage.Ended() || !stored.TimeOf(c.Stamp).Before(stored.TimeOf(c.Request.Status.CurrentRollout.Stamp))
+}
+
+// needs reports whether the consumer's request is open for the change, or is about to open.
+func (c *Consumer) needs(change freshness.Changes) bool {
+	if c.Request == nil {
+		return false
+	}
+	last := c.Request.Status.CurrentRollout
+	postponed := !c.stage().Ended() && last != nil && last.Stamp != "" && !last.Issued
+	return postponed || len(stored.Reopening(&c.Request.Status, change)) > 0
+}
+
+// held reports whether the consumer cannot restart soon. It asks the policies and not the status: when a window opens for all
+// consumers, most requests still show it closed.
+func (c *Consumer) held(now time.Time) bool {
+	status, stage := &c.Request.Status, c.stage()
+	closed := status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || stored.TimeOf(status.Gate.RequeueAt).After(now))
+	lasting := stage == stored.Blocked || stage == stored.Refused || stage == stored.AwaitingRollout || status.Owner != nil && closed
+	return lasting || c.Rollout.Paused || c.Rollout.OnDelete || c.Scope.Suspended() || c.Scope.DryRun() ||
+		!c.Scope.Open(now) && (status.Certificate == nil || closed) // schedule.expiry may have opened it.
+}

@@ -1,0 +1,67 @@
+package request
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// Messages about a stamp that is gone. Each has a place for the likely remover.
+const (
+	stampRemoved = "the annotation " + v1alpha1.RestartedAtAnnotation + " was removed from the Pod template; %s; " +
+		"it is written again if Pods are still stale"
+	stampKeptAway = "the annotation " + v1alpha1.RestartedAtAnnotation + " was removed from the Pod template %d times; %s; " +
+		"exclude it from what that tool compares or resets"
+	rolledBack = "the restart was rolled back before it was complete, and some Pods run without the change; the next change restarts " +
+		"the workload, and so does kubectl kick restart; %s: if that is a tool, exclude the annotation " + v1alpha1.RestartedAtAnnotation +
+		" from what it resets"
+)
+
+// awaited describes the progress of a rollout and its known obstacles.
+func awaited(facts *assess.Facts) string {
+	said := []string{facts.Evidence.Rollout.Message}
+	if stragglers := facts.Stragglers; stragglers != nil && stragglers.Unseen != "" {
+		said = append(said, "whether their nodes are ready is not known: "+stragglers.Unseen)
+	} else if stragglers != nil && len(stragglers.Down) > 0 {
+		said = append(said, "not ready: "+words.Some(stragglers.Down))
+	}
+	if facts.Obstacle.Text != "" {
+		said = append(said, facts.Obstacle.Text)
+	}
+	return strings.Join(said, "; ")
+}
+
+func withdrawn(person string) string {
+	return fmt.Sprintf("the restart that %s asked for was withdrawn", person)
+}
+
+// remover names the likely remover of the stamp. managedFields do not show who removed a field, only who has set fields since.
+func remover(writes []rollout.Write, stamp string) string {
+	since := likeliest(writes, stored.TimeOf(stamp).Truncate(time.Second))
+	if since != "" {
+		return "the workload has been written since by " + since
+	}
+	const unknown = "the API server does not tell who has written the workload since"
+	if before := likeliest(writes, time.Time{}); before != "" {
+		return unknown + ", and before that it was " + before
+	}
+	return unknown
+}
+
+// likeliest returns the last field manager after an instant, empty for none. It prefers managers of the Pod template.
+func likeliest(writes []rollout.Write, after time.Time) string {
+	var last rollout.Write
+	for _, write := range writes {
+		likelier := write.Template && !last.Template || write.Template == last.Template && write.At.After(last.At)
+		if !write.At.Before(after) && likelier {
+			last = write
+		}
+	}
+	return last.Manager
+}

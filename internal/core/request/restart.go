@@ -1,0 +1,129 @@
+package request
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/instant"
+)
+
+// readPause is the longest pause while a restart waits for a source to be read.
+const readPause = time.Second
+
+// restart is a restart that the assessment calls for.
+type restart struct {
+	decision
+	// override is true if the wish passes windows and GitOps. Without the webhook that checks the right, every editor could set it.
+	override bool
+}
+
+func restartOf(d decision) restart {
+	return restart{d, d.Wish != nil && d.Wish.Override && !d.settings.OverrideUnchecked}
+}
+
+// try asks the gate and decides a new stamp. It is the only way to a stamp.
+func (r restart) try() Step {
+	step := r.pass(r.gateInput())
+	if step.Need == assess.NeedNothing {
+		step.Status.Owner = gate.OwnerOf(r.facts.Scope, &r.facts.Owners)
+	}
+	return step
+}
+
+// pass gathers facts about other workloads only for a restart that nothing else holds.
+func (r restart) pass(input gate.Input) Step {
+	facts := r.facts
+	doubtful := func(budget disruption.Budget) bool { return budget.Doubtful(r.Rollout) }
+	switch block := gate.Evaluate(input); {
+	case block != nil:
+		return r.hold(block, input)
+	case !r.override && facts.Scope.RespectsBudgets() && !facts.Budgets.PodsRead && slices.ContainsFunc(facts.Budgets.Selecting, doubtful):
+		return Step{Need: assess.NeedBudgetPods}
+	case !r.override && facts.Scope.Canaries() > 0 && facts.Peers == nil:
+		return Step{Need: assess.NeedPeers}
+	case r.Rollout.Paused:
+		return r.awaitResume()
+	case len(facts.Unread) > 0 || facts.Unobserved: // Another source may have changed too, or lack a key that new Pods need.
+		step := r.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "reading "+cmp.Or(strings.Join(facts.Unread, ", "), "new sources"))
+		step.RecheckAt = r.now.Add(readPause)
+		return step
+	case !facts.Live:
+		return Step{Need: assess.NeedLive}
+	case !facts.Room.Asked: // A canary needs its place only until its request shows that it has begun.
+		return Step{Need: assess.NeedRoom, Claim: r.claim(time.Time{}).Leading(input.Canaries.Leads)}
+	case r.Recalled:
+		return Step{Need: assess.NeedPods}
+	default:
+		return r.stamp(input.Canaries.Role())
+	}
+}
+
+// stamp puts the restart on record.
+func (r restart) stamp(canary string) Step {
+	due := &v1alpha1.Rollout{
+		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Wish != nil, Canary: canary, Streak: r.streak(),
+	}
+	cover(due, r.Changes)
+	same := r.Restart != nil && equality.Semantic.DeepEqual(r.Restart.Covers, due.Covers) && r.Restart.CoversThrough.Equal(due.CoversThrough)
+	switch {
+	case same && r.Stamp == assess.Decided && r.Stage.Executing():
+		return r.retry()
+	case same && r.Stamp.Unwritten():
+		due.Attempts = r.Restart.Attempts
+	case same && (r.Stamp == assess.Removed || r.Stamp == assess.Replaced):
+		due.Attempts = r.Restart.Attempts + 1
+	}
+	if due.Attempts > assess.MaxAttempts {
+		return r.end(v1alpha1.PhaseFailed, v1alpha1.ReasonStampRemoved,
+			fmt.Sprintf(stampKeptAway, due.Attempts, remover(r.facts.Writes, r.Restart.Stamp)))
+	}
+	if r.Stage.Delayed() {
+		due.WaitedFor = r.before.Ready().Reason
+	} else if r.Stamp.Unwritten() {
+		due.WaitedFor = r.Restart.WaitedFor
+	}
+	status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, "the restart is decided and being written to the Pod template")
+	r.setCauses(&status, r.Brings)
+	status.CurrentRollout = due
+	return Step{Status: status, Stamp: due.Stamp}
+}
+
+// retry writes the decided stamp again, so that a repeated step cannot make two revisions. It pauses after a refusal.
+func (r restart) retry() Step {
+	if denial := r.facts.Denied; denial.Stamp == r.Restart.Stamp && r.now.Before(denial.Until) {
+		return Step{Status: r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, denial.Message), RecheckAt: denial.Until}
+	}
+	status := *r.before.DeepCopy()
+	status.Progress, status.Certificate = r.Progress.Record.DeepCopy(), r.Certificate.DeepCopy()
+	return Step{Status: status, Stamp: r.Restart.Stamp}
+}
+
+// newStamp is the present time. It differs from the stamp on the template, since an equal value would roll nothing.
+func (r restart) newStamp() string {
+	if stamp := r.now.UTC().Format(time.RFC3339Nano); stamp != r.facts.Stamp {
+		return stamp
+	}
+	return r.now.UTC().Add(time.Nanosecond).Format(time.RFC3339Nano)
+}
+
+// streak counts the restarts in a row. A restart that replaces an unwritten one inherits its streak.
+func (r restart) streak() int32 {
+	switch last := r.last(); {
+	case r.Stamp.Unwritten():
+		return r.Restart.Streak
+	case r.Wish != nil || len(r.Open) == 0:
+		return last.FollowedAt(r.now).Streak
+	default: // The ledger dates only the last change of each source, so the opening stands for the first change.
+		return last.NextStreak(r.facts.Scope.MinInterval(), instant.Latest(r.since(), last.At))
+	}
+}

@@ -1,0 +1,85 @@
+package stored
+
+import (
+	"maps"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+)
+
+// Changes reads a list of changes.
+func Changes(list []v1alpha1.SourceChange) freshness.Changes {
+	changes := make(freshness.Changes, len(list))
+	for _, change := range list {
+		changes[deps.Source{Kind: change.Kind, Name: change.Name}] = change.ChangedAt.Time
+	}
+	return changes
+}
+
+// Coverage reads what a rollout covers. No rollout covers nothing.
+func Coverage(rollout *v1alpha1.Rollout) (coverage freshness.Coverage) {
+	if rollout == nil {
+		return coverage
+	}
+	coverage.Changes = Changes(rollout.Covers)
+	if rollout.CoversThrough != nil {
+		coverage.Through = rollout.CoversThrough.Time
+	}
+	return coverage
+}
+
+// Uncovered returns the changes that the last rollout of a request does not cover.
+func Uncovered(status *v1alpha1.KickRequestStatus, changes freshness.Changes) freshness.Changes {
+	return changes.Without(Coverage(status.CurrentRollout))
+}
+
+// Reopening returns the changes that open an ended request again. An old change of a source that merely came into scope does not
+// repeat a failed restart.
+func Reopening(status *v1alpha1.KickRequestStatus, changes freshness.Changes) freshness.Changes {
+	covered := Coverage(status.CurrentRollout)
+	open := changes.Without(covered)
+	if StageOf(status) != Failed || status.CurrentRollout == nil {
+		return open
+	}
+	decidedAt := TimeOf(status.CurrentRollout.Stamp).Truncate(time.Second)
+	maps.DeleteFunc(open, func(source deps.Source, at time.Time) bool {
+		_, listed := covered.Changes[source]
+		return !listed && source.Kind != v1alpha1.Manual && at.Before(decidedAt)
+	})
+	return open
+}
+
+// Wish returns a restart by hand as a change. The person is a source of their own, which changed when they asked.
+func Wish(manual *v1alpha1.ManualRestart) freshness.Changes {
+	if manual == nil {
+		return nil
+	}
+	return freshness.Changes{{Kind: v1alpha1.Manual, Name: manual.RequestedBy}: manual.RequestedAt.Time}
+}
+
+// WishWaits reports whether a request holds a restart by hand that has not begun. Removing spec.manual withdraws such a restart.
+func WishWaits(r *v1alpha1.KickRequest) bool {
+	stage, last := StageOf(&r.Status), r.Status.CurrentRollout
+	if r.Spec.Manual == nil || stage.Ended() && r.Status.ObservedGeneration >= r.Generation {
+		return false
+	}
+	postponed := stage.Waiting() && last != nil && last.Manual && !last.Issued // The gate closed between the decision and the stamp.
+	return postponed || stage == Refused || len(Uncovered(&r.Status, Wish(r.Spec.Manual))) > 0
+}
+
+// CoveringWish returns the restart by hand, this one or a later one, that the last rollout covers. It is nil if there is none.
+func CoveringWish(status *v1alpha1.KickRequestStatus, manual *v1alpha1.ManualRestart) *v1alpha1.ManualRestart {
+	if manual == nil || len(Uncovered(status, Wish(manual))) == 0 {
+		return manual
+	}
+	for source, at := range Coverage(status.CurrentRollout).Changes {
+		if source.Kind == v1alpha1.Manual && !at.Before(manual.RequestedAt.Time) {
+			return &v1alpha1.ManualRestart{RequestedBy: source.Name, RequestedAt: metav1.NewMicroTime(at)}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,33 @@
+// Package words keeps the messages of KICK short.
+package words
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+)
+
+// Cut shortens a text to at most limit bytes, at the boundary of a rune.
+func Cut(text string, limit int) string {
+	const ellipsis = "…"
+	if len(text) <= limit {
+		return text
+	}
+	end := limit - len(ellipsis)
+	for !utf8.RuneStart(text[end]) {
+		end--
+	}
+	return text[:end] + ellipsis
+}
+
+// First lists up to most names, and counts the other names together with those that the caller has omitted.
+func First(most int, names []string, omitted int) string {
+	shown := strings.Join(names[:min(len(names), most)], ", ")
+	if more := max(0, len(names)-most) + omitted; more > 0 {
+		return fmt.Sprintf("%s and %d more", shown, more)
+	}
+	return shown
+}
+
+// Some lists the first three names and counts the others.
+func Some(names []string) string { return First(3, names, 0) }
