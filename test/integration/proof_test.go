@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/report"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -106,7 +105,7 @@ var _ = Describe("An immutable source that is recreated", func() {
 			var list eventsv1.EventList
 			g.Expect(k8s.List(ctx, &list, client.InNamespace(namespace))).To(Succeed())
 			return list.Items
-		}).WithContext(ctx).Should(ContainElement(And(HaveField("Reason", report.EventImmutableRecreated), HaveField("Type", "Warning"))))
+		}).WithContext(ctx).Should(ContainElement(And(HaveField("Reason", "ImmutableSourceRecreated"), HaveField("Type", "Warning"))))
 		restarted(ctx, 1, w)
 	}, NodeTimeout(patience*2))
 })
