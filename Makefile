@@ -115,6 +115,7 @@ generate: $(CONTROLLER_GEN) $(CRD_REF_DOCS) ## Generate deepcopy code, CRDs, RBA
 	  output:crd:artifacts:config=config/crd/.new \
 	  output:rbac:artifacts:config=config/rbac \
 	  output:webhook:artifacts:config=config/webhook
+	go run ./hack/selectors config/crd/.new/*.yaml
 	rm -f config/crd/bases/*.yaml
 	mv config/crd/.new/*.yaml config/crd/bases/
 	rmdir config/crd/.new

@@ -186,7 +186,8 @@ type Restart struct {
 	RolloutDeadline *Duration `json:"rolloutDeadline,omitempty"`
 }
 
-// Discovery selects workloads and sources by their labels, within the policy's namespace.
+// Discovery selects workloads and sources by their labels, within the policy's namespace. A selector has at most 64 matchLabels and 64
+// matchExpressions, and an expression at most 1000 values.
 type Discovery struct {
 	// workloadSelector selects Deployments, StatefulSets and DaemonSets by their own labels, not by the labels of their Pods. Write {}
 	// to select every workload of the namespace.

@@ -84,6 +84,8 @@ type TargetRef struct {
 	// uid of the workload.
 	//
 	// +required
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=128
 	UID types.UID `json:"uid"`
 }
 

@@ -98,11 +98,13 @@ spec:
                             key:
                               description: key is the label key that the selector
                                 applies to.
+                              maxLength: 317
                               type: string
                             operator:
                               description: |-
                                 operator represents a key's relationship to a set of values.
                                 Valid operators are In, NotIn, Exists and DoesNotExist.
+                              maxLength: 32
                               type: string
                             values:
                               description: |-
@@ -111,22 +113,27 @@ spec:
                                 the values array must be empty. This array is replaced during a strategic
                                 merge patch.
                               items:
+                                maxLength: 63
                                 type: string
+                              maxItems: 1000
                               type: array
                               x-kubernetes-list-type: atomic
                           required:
                           - key
                           - operator
                           type: object
+                        maxItems: 64
                         type: array
                         x-kubernetes-list-type: atomic
                       matchLabels:
                         additionalProperties:
+                          maxLength: 63
                           type: string
                         description: |-
                           matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
                           map is equivalent to an element of matchExpressions, whose key field is "key", the
                           operator is "In", and the values array contains only "value". The requirements are ANDed.
+                        maxProperties: 64
                         type: object
                     type: object
                     x-kubernetes-map-type: atomic
@@ -158,11 +165,13 @@ spec:
                             key:
                               description: key is the label key that the selector
                                 applies to.
+                              maxLength: 317
                               type: string
                             operator:
                               description: |-
                                 operator represents a key's relationship to a set of values.
                                 Valid operators are In, NotIn, Exists and DoesNotExist.
+                              maxLength: 32
                               type: string
                             values:
                               description: |-
@@ -171,22 +180,27 @@ spec:
                                 the values array must be empty. This array is replaced during a strategic
                                 merge patch.
                               items:
+                                maxLength: 63
                                 type: string
+                              maxItems: 1000
                               type: array
                               x-kubernetes-list-type: atomic
                           required:
                           - key
                           - operator
                           type: object
+                        maxItems: 64
                         type: array
                         x-kubernetes-list-type: atomic
                       matchLabels:
                         additionalProperties:
+                          maxLength: 63
                           type: string
                         description: |-
                           matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
                           map is equivalent to an element of matchExpressions, whose key field is "key", the
                           operator is "In", and the values array contains only "value". The requirements are ANDed.
+                        maxProperties: 64
                         type: object
                     type: object
                     x-kubernetes-map-type: atomic

@@ -170,6 +170,7 @@ spec:
                     type: string
                   uid:
                     description: uid of the workload.
+                    maxLength: 128
                     type: string
                 required:
                 - apiVersion

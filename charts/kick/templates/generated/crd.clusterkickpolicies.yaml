@@ -102,11 +102,13 @@ spec:
                             key:
                               description: key is the label key that the selector
                                 applies to.
+                              maxLength: 317
                               type: string
                             operator:
                               description: |-
                                 operator represents a key's relationship to a set of values.
                                 Valid operators are In, NotIn, Exists and DoesNotExist.
+                              maxLength: 32
                               type: string
                             values:
                               description: |-
@@ -115,22 +117,27 @@ spec:
                                 the values array must be empty. This array is replaced during a strategic
                                 merge patch.
                               items:
+                                maxLength: 63
                                 type: string
+                              maxItems: 1000
                               type: array
                               x-kubernetes-list-type: atomic
                           required:
                           - key
                           - operator
                           type: object
+                        maxItems: 64
                         type: array
                         x-kubernetes-list-type: atomic
                       matchLabels:
                         additionalProperties:
+                          maxLength: 63
                           type: string
                         description: |-
                           matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
                           map is equivalent to an element of matchExpressions, whose key field is "key", the
                           operator is "In", and the values array contains only "value". The requirements are ANDed.
+                        maxProperties: 64
                         type: object
                     type: object
                     x-kubernetes-map-type: atomic
@@ -162,11 +169,13 @@ spec:
                             key:
                               description: key is the label key that the selector
                                 applies to.
+                              maxLength: 317
                               type: string
                             operator:
                               description: |-
                                 operator represents a key's relationship to a set of values.
                                 Valid operators are In, NotIn, Exists and DoesNotExist.
+                              maxLength: 32
                               type: string
                             values:
                               description: |-
@@ -175,22 +184,27 @@ spec:
                                 the values array must be empty. This array is replaced during a strategic
                                 merge patch.
                               items:
+                                maxLength: 63
                                 type: string
+                              maxItems: 1000
                               type: array
                               x-kubernetes-list-type: atomic
                           required:
                           - key
                           - operator
                           type: object
+                        maxItems: 64
                         type: array
                         x-kubernetes-list-type: atomic
                       matchLabels:
                         additionalProperties:
+                          maxLength: 63
                           type: string
                         description: |-
                           matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
                           map is equivalent to an element of matchExpressions, whose key field is "key", the
                           operator is "In", and the values array contains only "value". The requirements are ANDed.
+                        maxProperties: 64
                         type: object
                     type: object
                     x-kubernetes-map-type: atomic
@@ -253,11 +267,13 @@ spec:
                         key:
                           description: key is the label key that the selector applies
                             to.
+                          maxLength: 317
                           type: string
                         operator:
                           description: |-
                             operator represents a key's relationship to a set of values.
                             Valid operators are In, NotIn, Exists and DoesNotExist.
+                          maxLength: 32
                           type: string
                         values:
                           description: |-
@@ -266,22 +282,27 @@ spec:
                             the values array must be empty. This array is replaced during a strategic
                             merge patch.
                           items:
+                            maxLength: 63
                             type: string
+                          maxItems: 1000
                           type: array
                           x-kubernetes-list-type: atomic
                       required:
                       - key
                       - operator
                       type: object
+                    maxItems: 64
                     type: array
                     x-kubernetes-list-type: atomic
                   matchLabels:
                     additionalProperties:
+                      maxLength: 63
                       type: string
                     description: |-
                       matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
                       map is equivalent to an element of matchExpressions, whose key field is "key", the
                       operator is "In", and the values array contains only "value". The requirements are ANDed.
+                    maxProperties: 64
                     type: object
                 type: object
                 x-kubernetes-map-type: atomic
