@@ -35,7 +35,7 @@ var descriptors = map[string]string{
 	"@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
 }
 
-func parseCron(expression string) (cron.Schedule, error) {
+func parseCron(expression string) (starts, error) {
 	expression = strings.TrimSpace(expression)
 	expression = cmp.Or(descriptors[strings.ToLower(expression)], expression)
 	fields := strings.Fields(expression)
@@ -44,26 +44,26 @@ func parseCron(expression string) (cron.Schedule, error) {
 	}
 	switch {
 	case strings.Contains(expression, "TZ="):
-		return nil, errors.New("a time zone does not belong in the expression; write it in the field timeZone")
+		return starts{}, errors.New("a time zone does not belong in the expression; write it in the field timeZone")
 	case strings.HasPrefix(expression, "@"):
-		return nil, errors.New(
+		return starts{}, errors.New(
 			`write @hourly, @daily, @weekly, @monthly, @yearly, or five fields such as "0 */2 * * *" for every two hours`)
 	case len(fields) != len(cronFields):
-		return nil, fmt.Errorf(`has %d fields; write five: minute, hour, day of month, month, day of week, such as "30 2 * * Mon-Fri"`,
+		return starts{}, fmt.Errorf(`has %d fields; write five: minute, hour, day of month, month, day of week, such as "30 2 * * Mon-Fri"`,
 			len(fields))
 	}
 	plain := slices.Clone(fields)
 	plain[monthField], plain[weekdayField] = months(fields[monthField]), weekdays(fields[weekdayField])
 	schedule, err := parser.Parse(strings.Join(plain, " "))
 	if err == nil {
-		return schedule, nil
+		return startsOf(schedule.(*cron.SpecSchedule)), nil
 	}
 	for i, field := range cronFields { // The parser does not say which field it refuses.
 		if _, err := cron.NewParser(field.option).Parse(plain[i]); err != nil {
-			return nil, fmt.Errorf("the %s cannot be %q; write %s", field.name, fields[i], field.values)
+			return starts{}, fmt.Errorf("the %s cannot be %q; write %s", field.name, fields[i], field.values)
 		}
 	}
-	return nil, err
+	return starts{}, err
 }
 
 // numbered replaces each name in a field by its number. A name may be cut after three letters or more.

@@ -2,52 +2,65 @@ package schedule
 
 import (
 	"strconv"
-	"strings"
 	"time"
 )
 
-// dayPattern describes the 24 hours after from. On two days with the same description, each window is active at the same times.
-func dayPattern(windows []Window, from time.Time) string {
-	var text strings.Builder
-	for _, w := range windows {
-		w.describe(&text, from)
+// days is a set of patterns of 24 hours. In two days with the same pattern, each window is active at the same times. Days have to be
+// given in their order, and begin at the same time of day.
+type days struct {
+	schedules []Schedule
+	cursors   []cursor
+	patterns  map[string]bool
+	text      []byte
+}
+
+func (d *days) add(from time.Time) {
+	if d.patterns == nil {
+		d.patterns = map[string]bool{}
+		for _, schedule := range d.schedules {
+			d.cursors = append(d.cursors, schedule.track().cursors...)
+		}
 	}
-	return text.String()
+	d.patterns[string(d.pattern(from))] = true
+}
+
+func (d *days) hasLike(from time.Time) bool {
+	return d.patterns != nil && d.patterns[string(d.pattern(from))]
+}
+
+// pattern is valid until the next call.
+func (d *days) pattern(from time.Time) []byte {
+	d.text = d.text[:0]
+	for i := range d.cursors {
+		d.text = append(d.cursors[i].describe(d.text, from), ';')
+	}
+	return d.text
 }
 
 // describe adds the pattern of one window: for each local date that can affect the day, whether the window starts on that date.
-func (w Window) describe(text *strings.Builder, from time.Time) {
+func (c *cursor) describe(text []byte, from time.Time) []byte {
 	const longest = 2 * day // Longer windows are not described by dates.
 	to := from.Add(day)
-	before := from.Add(-w.duration)
-	zone := spanAt(before, w.zone)
-	switch {
-	case w.coversDay(from):
-		text.WriteString("all day;")
-	case !w.activeAt(from) && !w.beginsBefore(from, to):
-		text.WriteString("not at all;")
-	case w.once != nil || w.duration > longest || !zone.endless() && zone.end.Before(to):
-		text.WriteString(strconv.FormatInt(from.Unix(), 10) + ";") // This day matches no other.
-	default:
-		text.WriteString(zone.offset.String())
-		for date := zone.wall(before).Truncate(day); date.Before(zone.wall(to)); date = date.Add(day) {
-			text.WriteString(strconv.FormatBool(w.starts.Next(date.Add(-time.Nanosecond)).Before(date.Add(day))))
-		}
-		text.WriteByte(';')
+	if c.moveTo(from); c.keeps(to) || c.active && c.coversDay(from) {
+		return strconv.AppendBool(text, c.active)
 	}
+	before := from.Add(-c.duration)
+	zone := spanAt(before, c.zone)
+	if c.once != nil || c.duration > longest || !zone.endless() && zone.end.Before(to) {
+		return strconv.AppendInt(text, from.Unix(), 10) // This day matches no other.
+	}
+	text = strconv.AppendInt(text, int64(zone.offset/time.Second), 10)
+	for date := zone.wall(before).Truncate(day); date.Before(zone.wall(to)); date = date.Add(day) {
+		text = strconv.AppendBool(text, c.starts.on(date))
+	}
+	return text
 }
 
-// coversDay reports whether one occurrence of the window lasts for all of the 24 hours after from.
+// coversDay reports whether one occurrence of a recurring window lasts for all of the 24 hours after from.
 func (w Window) coversDay(from time.Time) bool {
-	if w.once != nil {
-		return w.activeAt(from) && w.activeAt(from.Add(day))
+	if w.once != nil || w.duration < day {
+		return false
 	}
 	start := w.nextStart(from.Add(day - w.duration))
-	return w.duration >= day && !start.IsZero() && !start.After(from)
-}
-
-// beginsBefore reports whether the window begins after an instant and before another.
-func (w Window) beginsBefore(after, before time.Time) bool {
-	start := w.nextStart(after)
-	return !start.IsZero() && start.Before(before)
+	return !start.IsZero() && !start.After(from)
 }

@@ -75,23 +75,3 @@ type Opening struct {
 
 // NextOpening finds the first instant from now on at which the schedule is open.
 func (s Schedule) NextOpening(now time.Time) Opening { return NextCommonOpening([]Schedule{s}, now) }
-
-// nextEdge returns the next instant at which a closed schedule may open. If the schedule lacks an active Allow window, that
-// is the next start of one. Otherwise it is the latest end of the active Deny windows.
-func (s Schedule) nextEdge(after time.Time) time.Time {
-	allowed := s.allowed(after)
-	var next time.Time
-	for _, w := range s.windows {
-		var edge time.Time
-		switch {
-		case !allowed && w.kind == v1alpha1.WindowAllow:
-			edge = w.nextStart(after)
-		case allowed && w.kind == v1alpha1.WindowDeny && w.activeAt(after):
-			edge = w.activeUntil(after)
-		}
-		if !edge.IsZero() && (next.IsZero() || !allowed && edge.Before(next) || allowed && edge.After(next)) {
-			next = edge.In(w.zone)
-		}
-	}
-	return next
-}

@@ -1,84 +1,114 @@
 package schedule
 
-import "time"
+import (
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/instant"
+)
 
 const (
 	day = 24 * time.Hour
 	// effort bounds how many windows one search evaluates. A longer search resumes when the time it reached has come.
 	effort = 64000
-	// busy is the number of steps above which the search remembers a closed day.
+	// glance is how many windows without an edge cost a step as much as one evaluation.
+	glance = 8
+	// busy is the number of steps above which the search remembers a day in which it found nothing.
 	busy = 10
 )
 
 // NextCommonOpening finds the first instant from now on at which all the schedules are open.
 func NextCommonOpening(schedules []Schedule, now time.Time) Opening {
-	s := search{schedules: schedules, at: now, left: effort, closedDays: map[string]bool{}}
-	for _, schedule := range schedules {
-		if schedule.closed {
-			return Opening{Never: true}
-		}
-		s.windows = append(s.windows, schedule.windows...)
+	s := newSearch(schedules, now, effort)
+	switch s.find(true, now.Add(Horizon)) {
+	case found:
+		return Opening{At: s.at, Found: true}
+	case exhausted:
+		return Opening{At: s.at}
+	default:
+		return Opening{Never: true}
 	}
-	for from := now; from.Before(now.Add(Horizon)); from = from.Add(day) {
-		if found := s.during(from); found != nil {
-			return *found
-		}
-	}
-	return Opening{Never: true}
 }
 
 // search walks from one window edge to the next. Windows may have an edge every minute of the year, so the search skips days
-// that have the same pattern as a day without an opening.
+// that have the same pattern as a day in which it found nothing.
 type search struct {
 	schedules []Schedule
-	windows   []Window
-	// at is how far the search has come without an opening.
+	tracks    []track
+	windows   int
+	// invalid is true if some schedule is closed for good.
+	invalid bool
+	// at is how far the search has come.
 	at time.Time
 	// left is the remaining effort.
-	left       int
-	closedDays map[string]bool
+	left int
 }
 
-// during searches a day, and returns nil if there is no opening in it.
-func (s *search) during(from time.Time) *Opening {
-	to := from.Add(day)
-	if len(s.closedDays) > 0 && s.at.Before(to) && s.closedDays[dayPattern(s.windows, from)] {
-		s.at = to.Add(-time.Nanosecond)
-		return nil
+// outcome says how a search has ended.
+type outcome int
+
+const (
+	absent outcome = iota
+	found
+	exhausted
+)
+
+func newSearch(schedules []Schedule, from time.Time, allowance int) *search {
+	s := &search{schedules: schedules, at: from, left: allowance}
+	for _, schedule := range schedules {
+		s.tracks = append(s.tracks, schedule.track())
+		s.windows += len(schedule.windows)
+		s.invalid = s.invalid || schedule.closed
 	}
-	steps := 0
-	for ; s.at.Before(to); steps++ {
-		next, open := s.nextEdge()
-		switch s.left -= len(s.windows); {
-		case open:
-			return &Opening{At: s.at, Found: true}
-		case next.IsZero():
-			return &Opening{Never: true}
-		case s.left < 0:
-			return &Opening{At: next}
-		}
-		s.at = next
-	}
-	if steps > busy {
-		s.closedDays[dayPattern(s.windows, from)] = true
-	}
-	return nil
+	return s
 }
 
-// nextEdge reports whether all schedules are open. If not, it returns the next instant at which they may be, zero for never.
-func (s *search) nextEdge() (next time.Time, open bool) {
-	open = true
-	for _, schedule := range s.schedules {
-		if schedule.Open(s.at) {
-			continue
+// find goes on to the first instant before the end at which all schedules are open, or at which they are not.
+func (s *search) find(open bool, end time.Time) outcome {
+	fruitless := days{schedules: s.schedules}
+	for from := s.at; s.at.Before(end); from = from.Add(day) {
+		to := instant.Earliest(from.Add(day), end)
+		if s.at.Before(to) && fruitless.hasLike(from) {
+			s.at = to.Add(-time.Nanosecond) // The next step finds the window that decides, and so its zone.
 		}
-		edge := schedule.nextEdge(s.at)
-		if edge.IsZero() {
-			return edge, false
+		steps := 0
+		for ; s.at.Before(to); steps++ {
+			switch present := s.step(); {
+			case present.holds == open:
+				return found
+			case present.until.IsZero() || !present.until.Before(end):
+				return absent
+			default:
+				s.at = present.until
+			}
+			if s.left < 0 {
+				return exhausted
+			}
 		}
-		if open = false; edge.After(next) {
-			next = edge
+		if steps > busy {
+			fruitless.add(from)
 		}
 	}
-	return next, open
+	return absent
+}
+
+// step says whether all schedules are open, and until when that cannot change.
+func (s *search) step() state {
+	if s.invalid {
+		return state{}
+	}
+	all, evaluated := state{holds: true}, 0
+	for _, t := range s.tracks {
+		evaluated += t.moveTo(s.at)
+		switch one := t.open(); {
+		case one.holds && all.holds:
+			all.until = instant.Earliest(all.until, one.until)
+		case !one.holds && (all.holds || one.outlasts(all)):
+			all = one
+		}
+	}
+	s.left -= max(evaluated, s.windows/glance, 1)
+	if !all.holds && !all.until.IsZero() {
+		all.until = all.until.In(all.zone)
+	}
+	return all
 }

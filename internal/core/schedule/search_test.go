@@ -146,12 +146,12 @@ func (n naive) open(at time.Time) bool {
 func busiest(t testing.TB) schedule.Schedule {
 	var windows []v1alpha1.Window
 	for range 16 {
-		windows = append(windows, allow("* * * * *", "1m", "Europe/Berlin"), deny("* * * * *", "1m", "America/New_York"))
+		windows = append(windows, deny("*/2 * * * *", "1m", "Europe/Berlin"), deny("1-59/2 * * * *", "1m", "America/New_York"))
 	}
 	return parse(t, windows...)
 }
 
-// The longest search: every window begins each minute, and the clocks change meanwhile. Admission waits for it, and so does
+// The longest search: the windows take turns each minute, and the clocks change meanwhile. Admission waits for it, and so does
 // each decision for a waiting request.
 func BenchmarkNextOpeningOfTheBusiestSchedule(b *testing.B) {
 	s := busiest(b)

@@ -1,11 +1,9 @@
 package schedule
 
 import (
-	"math"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
 )
 
 // Span is the half-open interval [From, To).
@@ -13,29 +11,16 @@ type Span struct {
 	From, To time.Time
 }
 
-// NextClosing finds when an open schedule closes. It returns false if the schedule stays open until end.
+// NextClosing finds when an open schedule closes before the end. If it finds no closing, it returns false and the instant until which
+// the schedule is known to be open. That is the end, unless the search has run out of effort.
 func (s Schedule) NextClosing(now, end time.Time) (time.Time, bool) {
-	return s.closing(now, end, math.MaxInt)
-}
-
-// closing is NextClosing with a bound on the number of window edges it checks.
-func (s Schedule) closing(now, end time.Time, turns int) (time.Time, bool) {
-	at := now
-	for range turns {
-		next := s.nextTurn(at)
-		if next.IsZero() || !next.Before(end) {
-			return end, false
-		}
-		if !s.Open(next) {
-			return next, true
-		}
-		at = next
+	walk := newSearch([]Schedule{s}, now, effort)
+	result := walk.find(false, end)
+	if result == absent {
+		return end, false
 	}
-	return end, false
+	return walk.at, result == found
 }
-
-// maxTurns bounds the search for the end of an opening.
-const maxTurns = 2000
 
 // Upcoming lists up to most openings that begin after an instant. If the search finds no end of an opening, that opening has
 // a zero To and ends the list.
@@ -43,7 +28,7 @@ func (s Schedule) Upcoming(after time.Time, most int) []Span {
 	var spans []Span
 	at := after
 	if s.Open(at) {
-		closing, closes := s.closing(at, at.Add(Horizon), maxTurns)
+		closing, closes := s.NextClosing(at, at.Add(Horizon))
 		if !closes {
 			return nil
 		}
@@ -55,7 +40,7 @@ func (s Schedule) Upcoming(after time.Time, most int) []Span {
 			break
 		}
 		span := Span{From: opening.At}
-		closing, closes := s.closing(opening.At, opening.At.Add(Horizon), maxTurns)
+		closing, closes := s.NextClosing(opening.At, opening.At.Add(Horizon))
 		if !closes {
 			return append(spans, span)
 		}
@@ -65,42 +50,32 @@ func (s Schedule) Upcoming(after time.Time, most int) []Span {
 	return spans
 }
 
-// nextTurn returns the first instant after the given one at which an open schedule may close: the next start of a Deny
-// window, and the next end of an Allow window.
-func (s Schedule) nextTurn(after time.Time) time.Time {
-	var next time.Time
-	for _, w := range s.windows {
-		edge := w.nextEnd(after)
-		if w.kind == v1alpha1.WindowDeny {
-			edge = w.nextStart(after)
-		}
-		next = instant.Earliest(next, edge)
-	}
-	return next
-}
-
-// maxSpans bounds how many spans of one schedule are listed.
-const maxSpans = 5000
+const (
+	// maxSpans bounds how many spans of one schedule are listed.
+	maxSpans = 5000
+	// listingEffort bounds all searches of one list together.
+	listingEffort = 32 * effort
+)
 
 // Openings lists when the schedule is open between two instants, and reports whether the list is complete. A schedule that
 // opens every minute has too many openings to list.
 func (s Schedule) Openings(from, to time.Time) (spans []Span, all bool) {
-	at := from
+	return newSearch([]Schedule{s}, from, listingEffort).openings(to)
+}
+
+func (s *search) openings(end time.Time) (spans []Span, all bool) {
 	for range maxSpans {
-		opening := s.NextOpening(at)
-		if opening.Never || !opening.At.Before(to) {
-			return spans, true
+		if result := s.find(true, end); result != found {
+			return spans, result == absent
 		}
-		at = opening.At
-		if !opening.Found {
-			continue
+		from := s.at
+		result := s.find(false, end)
+		if result == absent {
+			return append(spans, Span{From: from, To: end}), true
 		}
-		closing, _ := s.NextClosing(at, to)
-		spans = append(spans, Span{From: at, To: closing})
-		if !closing.Before(to) {
-			return spans, true
+		if spans = append(spans, Span{From: from, To: s.at}); result == exhausted {
+			break
 		}
-		at = closing
 	}
 	return spans, false
 }

@@ -10,10 +10,10 @@ import (
 	"errors"
 	"time"
 
-	"github.com/robfig/cron/v3"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
 // Window is a parsed window of a policy.
@@ -23,8 +23,10 @@ type Window struct {
 	// index is the position of the window in the spec.
 	index int
 	// starts and duration describe a window that recurs.
-	starts   cron.Schedule
+	starts   starts
 	duration time.Duration
+	// gapless is true if the window lasts from each start until the next start of that day.
+	gapless bool
 	// once is set instead for a window with dates.
 	once *dates
 }
@@ -54,6 +56,7 @@ func parseWindow(window v1alpha1.Window, path *field.Path) (Window, field.ErrorL
 		parsed.duration, err = parseLength(window.Duration)
 		check("duration", window.Duration, err)
 	}
+	parsed.gapless = parsed.duration >= parsed.starts.longestGap()
 	parsed.zone, err = ParseZone(window.TimeZone)
 	check("timeZone", window.TimeZone, err)
 	if !recurs {
@@ -77,7 +80,7 @@ func parseLength(text string) (time.Duration, error) {
 }
 
 // neverFires reports whether no date matches the expression, such as the 30th of February.
-func (w Window) neverFires() bool { return w.once == nil && w.starts.Next(epoch).IsZero() }
+func (w Window) neverFires() bool { return w.once == nil && w.starts.next(epoch).IsZero() }
 
 // epoch is some date to look for starts from.
 var epoch = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -103,16 +106,39 @@ func (w Window) nextEnd(after time.Time) time.Time {
 	return start.Add(w.duration)
 }
 
-// activeUntil returns an instant up to which an active window certainly stays active. If its starts overlap, that is much
-// later than nextEnd, which saves steps. It is the zero time for a window that does not end.
-func (w Window) activeUntil(at time.Time) time.Time {
+// stateAt reports whether the window is active, and until when it certainly stays as it is. The zero time stands for ever.
+func (w Window) stateAt(at time.Time) (active bool, until time.Time) {
 	if w.once != nil {
-		return w.once.To
+		if w.activeAt(at) {
+			return true, w.once.To
+		}
+		return false, w.nextStart(at)
 	}
-	if start := w.nextStart(at.Add(-w.duration / 2)); !start.IsZero() && !start.After(at) {
-		return start.Add(w.duration)
+	start := w.nextStart(at.Add(-w.duration))
+	if start.IsZero() || start.After(at) {
+		return false, start
 	}
-	return w.nextEnd(at)
+	if halfway := at.Add(-w.duration / 2); !start.After(halfway) { // A later start may overlap, which saves steps.
+		if later := w.nextStart(halfway); !later.IsZero() && !later.After(at) {
+			start = later
+		}
+	}
+	return true, w.lastsUntil(start)
+}
+
+// lastsUntil returns an instant up to which the window stays active after a start. A gapless window takes one step for its whole day.
+func (w Window) lastsUntil(start time.Time) time.Time {
+	end := start.Add(w.duration)
+	if !w.gapless {
+		return end
+	}
+	zone := spanAt(start, w.zone)
+	wall := zone.wall(start)
+	if !w.starts.at(wall) { // The clocks have skipped the start.
+		return end
+	}
+	last := zone.instant(wall.Truncate(day).Add(w.starts.last()))
+	return instant.Latest(end, instant.Earliest(last.Add(w.duration), zone.end))
 }
 
 // nextStart returns the first start after the given instant, the zero time if there is none. It goes through the spans
@@ -123,7 +149,7 @@ func (w Window) nextStart(after time.Time) time.Time {
 	}
 	for {
 		now := spanAt(after, w.zone)
-		start := w.starts.Next(now.wall(after))
+		start := w.starts.next(now.wall(after))
 		if start.IsZero() {
 			return start
 		}
@@ -132,7 +158,7 @@ func (w Window) nextStart(after time.Time) time.Time {
 		}
 		turn := spanAt(now.end, w.zone).wall(now.end)
 		skipped := start.Before(turn)
-		if skipped || w.starts.Next(turn.Add(-time.Nanosecond)).Equal(turn) {
+		if skipped || w.starts.at(turn) {
 			return now.end
 		}
 		after = now.end

@@ -96,6 +96,9 @@ func outlook(s schedule.Schedule, now time.Time) string {
 		return "" // A note says why.
 	case s.Open(now):
 		closing, closes := s.NextClosing(now, now.Add(schedule.Horizon))
+		if !closes && closing.Before(now.Add(schedule.Horizon)) { // The search ran out of effort.
+			return "It is open now, and does not close before " + closing.In(now.Location()).Format(time.DateOnly) + "."
+		}
 		if !closes {
 			return "It is open now, and does not close within 366 days."
 		}
@@ -144,7 +147,7 @@ func notes(of v1alpha1.Policy, parsed policy.Policy, c Calendar) []string {
 		notes = append(notes, "the schedule cannot be read, so it is never open; the policy's status says why")
 	case len(of.Terms().Schedule.Windows) == 0:
 		notes = append(notes, "it has no windows, so it is always open")
-	case len(c.Openings) == 0:
+	case len(c.Openings) == 0 && c.All:
 		notes = append(notes, fmt.Sprintf("it is not open within these %d days", len(c.Days)))
 	}
 	if of.Terms().Suspend {

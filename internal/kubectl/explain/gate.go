@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/schedule"
 )
@@ -93,22 +92,24 @@ func waited(asked gate.Input, period time.Duration, passed string) string {
 }
 
 func openSchedule(asked gate.Input) string {
-	var until time.Time
-	windows := 0
+	horizon := asked.Now.Add(schedule.Horizon)
+	until, closes, windows := horizon, false, 0
 	for _, p := range asked.Scope.Policies {
 		windows += len(p.Schedule.Windows())
 		if !p.Schedule.Open(asked.Now) {
 			return "closed, and passed by schedule.expiry: the certificate ends at " + asked.CertificateEndsAt.UTC().Format(time.RFC3339)
 		}
-		if closing, closes := p.Schedule.NextClosing(asked.Now, asked.Now.Add(schedule.Horizon)); closes {
-			until = instant.Earliest(until, closing)
+		if closing, found := p.Schedule.NextClosing(asked.Now, until); closing.Before(until) {
+			until, closes = closing, found
 		}
 	}
 	switch {
 	case windows == 0:
 		return "no windows, so always open"
-	case until.IsZero():
+	case until.Equal(horizon):
 		return "open, and does not close within 366 days"
+	case !closes: // The search ran out of effort.
+		return "open at least until " + until.Format(time.RFC3339)
 	default:
 		return "open until " + until.Format(time.RFC3339)
 	}
