@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -108,15 +109,21 @@ func atSelection(a advised) []string {
 	return nil
 }
 
+// mostOverlaps is how many other policies the warnings name.
+const mostOverlaps = 8
+
 func atOverlap(a advised) []string {
 	var advice []string
-	for _, other := range a.policies {
+	for _, other := range slices.SortedFunc(slices.Values(a.policies), func(p, q policy.Policy) int { return cmp.Compare(p.Name, q.Name) }) {
 		var shared []string
 		for _, workload := range a.selected {
 			// A suspended policy or a dry run does not apply beside an active policy.
 			if len(policy.ScopeOf([]policy.Policy{a.parsed, other}, workload.Labels).Policies) > 1 {
 				shared = append(shared, workload.Name)
 			}
+		}
+		if len(shared) > 0 && len(advice) == mostOverlaps {
+			return append(advice, fmt.Sprintf("%s: further policies select these workloads, too", selectorPath))
 		}
 		if len(shared) > 0 {
 			advice = append(advice, fmt.Sprintf("%s: %s selects %s, too; a restart then needs both policies to permit it",

@@ -2,6 +2,7 @@ package webhooks
 
 import (
 	"context"
+	"fmt"
 	"regexp"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -40,10 +41,31 @@ func policyHandler(scheme *runtime.Scheme, scopes *facts.Scopes, clock Clock) ad
 
 // ValidateCreate implements admission.Validator.
 func (v *policyValidator[P]) ValidateCreate(ctx context.Context, created P) (admission.Warnings, error) {
-	if faults := ValidateKickPolicy(created); len(faults) > 0 {
+	if faults := append(ValidateKickPolicy(created), v.surplus(ctx, created)...); len(faults) > 0 {
 		return nil, invalidPolicy(created, faults)
 	}
 	return Advice(ctx, v.scopes, v.clock, created), nil
+}
+
+// surplus refuses a policy for which there is no room. The guard asks each policy of a namespace, so their number bounds its time.
+func (v *policyValidator[P]) surplus(ctx context.Context, created P) field.ErrorList {
+	stored, _ := v.scopes.Stored(ctx, created.GetNamespace()) // A failed read never refuses a policy.
+	count := 0
+	for _, other := range stored {
+		if other.GetNamespace() == created.GetNamespace() && other.GetName() != created.GetName() {
+			count++
+		}
+	}
+	if count < v1alpha1.MaxPolicies {
+		return nil
+	}
+	path, holder := field.NewPath("metadata", "namespace"), "namespace"
+	if created.PolicyKind() == v1alpha1.KindClusterPolicy {
+		path, holder = field.NewPath("metadata", "name"), "cluster"
+	}
+	return field.ErrorList{field.Forbidden(path, fmt.Sprintf(
+		"the %s has %d policies, and the limit is %d; delete one, or select these workloads with a policy that exists",
+		holder, count, v1alpha1.MaxPolicies))}
 }
 
 // ValidateUpdate implements admission.Validator. It refuses only new faults, so that a fault stored while the webhook was
@@ -74,7 +96,8 @@ func addedFaults(before, after field.ErrorList) field.ErrorList {
 	}
 	var added field.ErrorList
 	for _, fault := range after {
-		if known[withoutIndexes(fault)]--; known[withoutIndexes(fault)] < 0 {
+		text := withoutIndexes(fault)
+		if known[text]--; known[text] < 0 {
 			added = append(added, fault)
 		}
 	}
@@ -100,5 +123,5 @@ func invalid(kind, name string, faults field.ErrorList) error {
 	if len(faults) == 0 {
 		return nil
 	}
-	return apierrors.NewInvalid(schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: kind}, name, faults)
+	return apierrors.NewInvalid(schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: kind}, name, policy.Brief(faults))
 }

@@ -75,13 +75,20 @@ func (r *redirector) redirect(ctx context.Context, written admission.Request, ch
 	return patched(written, changed).WithWarnings(warnings...), nil
 }
 
+// mostSearched is the number of policies up to which the warning names a time. A redirector that answers late lets the restart pass.
+const mostSearched = 8
+
 // when says when a redirected restart can run. kubectl prints "restarted" next, even if that is ten days away.
 func (r *redirector) when(ctx context.Context, written admission.Request, decision verdict) string {
 	// The guard has just read both without an error.
 	policies, _ := r.guard.scopes.Policies(ctx, written.Namespace)
 	updated, _ := decodeRestartable(written.Object, written.Kind.Kind)
 	scope := policy.ScopeOf(policies, updated.Metadata.Labels)
-	switch block := gate.Evaluate(gate.Input{Scope: scope, Now: r.guard.clock.Now()}); {
+	var block *gate.Block
+	if len(scope.Policies) <= mostSearched {
+		block = gate.Evaluate(gate.Input{Scope: scope, Now: r.guard.clock.Now()})
+	}
+	switch {
 	case block != nil && block.OpensAt != "":
 		return fmt.Sprintf("at %s, when %s opens", block.OpensAt, strings.Join(block.Policies, " and "))
 	case len(scope.Policies) > 1:

@@ -17,6 +17,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/restarts"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
@@ -70,7 +71,7 @@ func cacheOptions(namespaces []string, sources *source.Cache) cache.Options {
 		only[namespace] = cache.Config{}
 	}
 	return cache.Options{
-		DefaultTransform:  cache.TransformStripManagedFields(),
+		DefaultTransform:  facts.ParseOnArrival(cache.TransformStripManagedFields()),
 		DefaultNamespaces: only,
 		ByObject:          byObject,
 		NewInformer:       sources.NewInformer,

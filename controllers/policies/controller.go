@@ -103,7 +103,7 @@ func (r *Controller) conditions(
 		reason, message = v1alpha1.ReasonReservedNamespace, "KICK does not manage its own namespace; move the policy to another one"
 	case len(faults) > 0:
 		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
-		reason, message = v1alpha1.ReasonSelectorInvalid, faults.ToAggregate().Error()
+		reason, message = v1alpha1.ReasonSelectorInvalid, policy.Brief(faults).ToAggregate().Error()
 		if parsed.SelectorsValid {
 			reason = v1alpha1.ReasonScheduleInvalid
 		}
@@ -133,7 +133,11 @@ func (r *Controller) conditions(
 	}
 }
 
+// longestMessage is how many characters the API server accepts in the message of a condition.
+const longestMessage = 32768
+
 func (r *Controller) set(status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, condition metav1.Condition) {
+	condition.Message = fmt.Sprintf("%.*s", longestMessage, condition.Message)
 	condition.ObservedGeneration = present.GetGeneration()
 	condition.LastTransitionTime = metav1.NewTime(r.Now().Truncate(time.Second))
 	meta.SetStatusCondition(&status.Conditions, condition)

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
@@ -39,7 +40,7 @@ func (r *Controller) providersByPolicy(ctx context.Context) (map[types.Namespace
 	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
 	providers := map[types.NamespacedName]v1alpha1.GitOpsProvider{}
 	for _, p := range stored {
-		if parsed, _ := policy.Parse(p); parsed.Provider != v1alpha1.ProviderNone && p.GetNamespace() != r.Scopes.Reserved {
+		if parsed := facts.Parsed(p); parsed.Provider != v1alpha1.ProviderNone && p.GetNamespace() != r.Scopes.Reserved {
 			providers[client.ObjectKeyFromObject(p)] = parsed.Provider
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/shape"
 	"github.com/kick-dev/kick/webhooks"
 )
@@ -191,5 +192,5 @@ func invalidObject(object *unstructured.Unstructured, faults field.ErrorList) er
 	if len(faults) == 0 {
 		return nil
 	}
-	return apierrors.NewInvalid(object.GroupVersionKind().GroupKind(), object.GetName(), faults)
+	return apierrors.NewInvalid(object.GroupVersionKind().GroupKind(), object.GetName(), policy.Brief(faults))
 }

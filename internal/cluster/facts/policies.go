@@ -49,9 +49,9 @@ func (s *Scopes) Policies(ctx context.Context, namespace string) ([]policy.Polic
 	if err != nil {
 		return nil, err
 	}
-	var policies []policy.Policy
+	policies := make([]policy.Policy, 0, len(stored))
 	for _, object := range stored {
-		if parsed, _ := policy.Parse(object); !parsed.Cluster || parsed.SelectsNamespace(own) { // The policy controller reports the faults.
+		if parsed := Parsed(object); !parsed.Cluster || parsed.SelectsNamespace(own) {
 			policies = append(policies, parsed)
 		}
 	}

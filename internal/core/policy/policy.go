@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	metav1validation "k8s.io/apimachinery/pkg/apis/meta/v1/validation"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/utils/ptr"
@@ -52,9 +50,9 @@ type Policy struct {
 	// SelectorsValid is false for a policy whose selectors do not parse: it selects nothing.
 	SelectorsValid bool
 
-	namespaces   labels.Selector
-	workloads    labels.Selector
-	dependencies labels.Selector
+	namespaces   matcher
+	workloads    matcher
+	dependencies matcher
 }
 
 // IgnoreLabel on a source, with the value "true", keeps its changes from counting, whatever the policies say.
@@ -87,7 +85,7 @@ func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.Error
 	discovery := &spec.Discovery
 	path := field.NewPath("spec", "discovery")
 	workloads, faults := parseSelector(&discovery.WorkloadSelector, path.Child("workloadSelector"))
-	dependencies := labels.Everything()
+	var dependencies matcher = labels.Everything()
 	if discovery.DependencySelector != nil {
 		var more field.ErrorList
 		dependencies, more = parseSelector(discovery.DependencySelector, path.Child("dependencySelector"))
@@ -110,18 +108,6 @@ func (p *Policy) setLimits(restart *v1alpha1.Restart) {
 // length reads a duration that the API server defaults; absent means none.
 func length(duration *v1alpha1.Duration) time.Duration {
 	return ptr.Deref(duration, v1alpha1.Duration{}).Duration
-}
-
-func parseSelector(selector *metav1.LabelSelector, path *field.Path) (labels.Selector, field.ErrorList) {
-	faults := metav1validation.ValidateLabelSelector(selector, metav1validation.LabelSelectorValidationOptions{}, path)
-	if len(faults) > 0 {
-		return nil, faults
-	}
-	parsed, err := metav1.LabelSelectorAsSelector(selector)
-	if err != nil {
-		return nil, field.ErrorList{field.Invalid(path, selector, err.Error())}
-	}
-	return parsed, nil
 }
 
 // SelectsWorkload reports whether the policy manages a workload with these labels.

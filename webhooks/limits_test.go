@@ -1,0 +1,77 @@
+package webhooks
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+)
+
+// hoard is a guard whose cache holds so many policies, each with so many values in its selector.
+func hoard(t *testing.T, policies, values int) *guard {
+	t.Helper()
+	term := metav1.LabelSelectorRequirement{Key: "app", Operator: metav1.LabelSelectorOpNotIn}
+	for i := range values {
+		term.Values = append(term.Values, fmt.Sprint("v", i))
+	}
+	arrive := facts.ParseOnArrival(func(object any) (any, error) { return object, nil })
+	var cached []*v1alpha1.KickPolicy
+	var items []v1alpha1.KickPolicy
+	for i := range policies {
+		p := selecting(fmt.Sprint("p", i), metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{term}})
+		p.Namespace, p.UID = "shop", types.UID(fmt.Sprint(policies, "-", values, "-", i))
+		p.Spec.Schedule.Windows = []v1alpha1.Window{open("0 2 * * *", "1h", "Europe/Berlin")}
+		if _, err := arrive(p); err != nil {
+			t.Fatal(err)
+		}
+		cached, items = append(cached, p), append(items, *p)
+	}
+	t.Cleanup(func() { runtime.KeepAlive(cached) })
+	return newGuard(t, interceptor.Funcs{List: func(_ context.Context, _ client.WithWatch, list client.ObjectList, _ ...client.ListOption) error {
+		if own, is := list.(*v1alpha1.KickPolicyList); is {
+			own.Items = items
+		}
+		return nil
+	}})
+}
+
+func TestTheGuardParsesNothingThatANamespaceStores(t *testing.T) {
+	request := update(t, stamped(nil), stamped(new(noon.Format(time.RFC3339))))
+	allocations := func(g *guard) float64 {
+		return testing.AllocsPerRun(3, func() {
+			if response := g.Handle(t.Context(), request); response.Allowed {
+				t.Errorf("the restart passes: %+v", response)
+			}
+		})
+	}
+	least := allocations(hoard(t, 1, 1))
+	for name, g := range map[string]*guard{"oversized policies": hoard(t, 4, 100000), "very many policies": hoard(t, 5000, 1)} {
+		if got := allocations(g); got > least+100 { // Slices that grow need a few.
+			t.Errorf("%s: %v allocations, and %v for one small policy", name, got, least)
+		}
+	}
+}
+
+func TestAFullNamespaceTakesNoFurtherPolicy(t *testing.T) {
+	for stored, want := range map[int]string{v1alpha1.MaxPolicies - 1: "<nil>", v1alpha1.MaxPolicies: "has 1000 policies, and the limit is 1000"} {
+		g := hoard(t, stored, 1)
+		g.scopes.Workloads.Cache = g.scopes.Cache
+		validator := &policyValidator[*v1alpha1.KickPolicy]{g.scopes, g.clock}
+		if _, err := validator.ValidateCreate(t.Context(), managing()); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("beside %d policies: %v, want %s", stored, err, want)
+		}
+		if _, err := validator.ValidateUpdate(t.Context(), managing(), managing()); err != nil {
+			t.Errorf("an update beside %d policies: %v", stored, err)
+		}
+	}
+}
