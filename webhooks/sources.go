@@ -56,7 +56,8 @@ func (t *sourcesTeller) readings(ctx context.Context, key workload.Key) ([]byte,
 		return nil, err
 	}
 	live, scopes := t.scopes.Workloads.Live, *t.scopes
-	scopes.Cache, scopes.Sources, scopes.Records = live, &source.Reader{Cache: live}, records
+	scopes.Cache, scopes.Records = live, records
+	scopes.Sources = (&source.Snapshots{Live: live}).Of(ctx, key.Namespace, target.References())
 	readings, err := scopes.Readings(ctx, target)
 	if err != nil {
 		return nil, err

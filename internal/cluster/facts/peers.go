@@ -2,6 +2,7 @@ package facts
 
 import (
 	"context"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // Requests returns the request of a workload, nil for none.
@@ -19,8 +21,12 @@ type Requests func(context.Context, workload.Key) (*v1alpha1.KickRequest, error)
 func (g *Gathering) AskPeers(ctx context.Context, requests Requests) (err error) {
 	self := g.Workload.Key
 	peers := &canary.Peers{Self: self.ID(), Of: map[deps.Source]canary.Shared{}}
+	around := &neighbourhood{requests: requests, references: map[workload.Key][]deps.Reference{}}
+	if around.policies, err = g.Scopes.Policies(ctx, self.Namespace); err != nil {
+		return err
+	}
 	for _, name := range g.Facts.Changes.Newest() {
-		if peers.Of[name], err = g.shared(ctx, source.Key{Namespace: self.Namespace, Source: name}, requests); err != nil {
+		if peers.Of[name], err = g.shared(ctx, source.Key{Namespace: self.Namespace, Source: name}, around); err != nil {
 			return err
 		}
 	}
@@ -28,7 +34,26 @@ func (g *Gathering) AskPeers(ctx context.Context, requests Requests) (err error)
 	return nil
 }
 
-func (g *Gathering) shared(ctx context.Context, key source.Key, requests Requests) (shared canary.Shared, err error) {
+// neighbourhood holds what is the same for all sources of a workload. Reading it for each would cost the square of their number.
+type neighbourhood struct {
+	policies   []policy.Policy
+	requests   Requests
+	references map[workload.Key][]deps.Reference
+}
+
+func (n *neighbourhood) reference(w *workload.Workload, name deps.Source) deps.Reference {
+	if n.references[w.Key] == nil {
+		n.references[w.Key] = w.References()
+	}
+	sorted := n.references[w.Key]
+	if i, found := slices.BinarySearchFunc(sorted, name, deps.Reference.Compare); found {
+		return sorted[i]
+	}
+	reference, _ := w.Reference(name) // The workload has changed meanwhile.
+	return reference
+}
+
+func (g *Gathering) shared(ctx context.Context, key source.Key, around *neighbourhood) (shared canary.Shared, err error) {
 	record := g.Scopes.Records.Get(key)
 	metadata, err := g.Scopes.Sources.Metadata(ctx, key)
 	if apierrors.IsForbidden(err) && g.Scopes.Unseen != nil {
@@ -40,7 +65,7 @@ func (g *Gathering) shared(ctx context.Context, key source.Key, requests Request
 	if metadata == nil || record == nil {
 		return shared, workload.ErrMoved // The source was deleted during this pass.
 	}
-	consumers, err := g.Scopes.Consumers(ctx, key, metadata.Labels)
+	consumers, err := g.Scopes.consumersUnder(ctx, around.policies, key, metadata.Labels)
 	if err != nil {
 		return shared, err
 	}
@@ -50,9 +75,9 @@ func (g *Gathering) shared(ctx context.Context, key source.Key, requests Request
 			continue
 		}
 		peer := consumer.Peer()
-		peer.Reference, _ = consumer.Workload.Reference(key.Source)
+		peer.Reference = around.reference(consumer.Workload, key.Source)
 		peer.ChangedAt, _ = ChangeFor(consumer.Scope, peer.Reference, metadata, record)
-		if peer.Request, err = requests(ctx, consumer.Workload.Key); err != nil {
+		if peer.Request, err = around.requests(ctx, consumer.Workload.Key); err != nil {
 			return shared, err
 		}
 		if peer.Request == nil && record.Pending {

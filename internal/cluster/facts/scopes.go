@@ -72,13 +72,17 @@ func (s *Scopes) Consumers(ctx context.Context, key source.Key, sourceLabels lab
 	if err != nil || len(policies) == 0 {
 		return nil, err
 	}
+	return s.consumersUnder(ctx, policies, key, sourceLabels)
+}
+
+func (s *Scopes) consumersUnder(ctx context.Context, policies []policy.Policy, key source.Key, of labels.Set) ([]Consumer, error) {
 	workloads, err := s.Workloads.Consumers(ctx, key.Namespace, key.Source)
 	if err != nil {
 		return nil, err
 	}
 	var consumers []Consumer
 	for _, w := range workloads {
-		if scope := policy.ScopeOf(policies, w.Labels()); scope.Managed() && scope.AdmitsSource(sourceLabels) {
+		if scope := policy.ScopeOf(policies, w.Labels()); scope.Managed() && scope.AdmitsSource(of) {
 			consumers = append(consumers, Consumer{Workload: w, Scope: scope})
 		}
 	}

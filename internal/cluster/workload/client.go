@@ -26,8 +26,12 @@ type Client struct {
 	Writer client.Writer
 	// Namespaced is true if KICK may make no cluster-wide request. It then does not read nodes.
 	Namespaced bool
-	// Unindexed is true if Cache lacks the ReferenceIndex, as the API server does.
+	// Unindexed is true if Cache lacks the ReferenceIndex, as the API server does. Consumers then lists a namespace only once, so
+	// such a client serves one question on one goroutine.
 	Unindexed bool
+
+	// indexed stands in for the ReferenceIndex, by namespace.
+	indexed map[string]map[deps.Source][]*Workload
 }
 
 // References extracts the values of the ReferenceIndex.
@@ -73,10 +77,31 @@ func get(ctx context.Context, reader client.Reader, key Key) (*Workload, error) 
 // Consumers returns the workloads of the namespace that consume the source, from the cache.
 func (c *Client) Consumers(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
 	if c.Unindexed {
-		all, err := c.InNamespace(ctx, namespace)
-		return slices.DeleteFunc(all, func(w *Workload) bool { return !slices.Contains(References(w.object), source.String()) }), err
+		err := c.index(ctx, namespace)
+		return slices.Clone(c.indexed[namespace][source]), err
 	}
 	return c.list(ctx, client.InNamespace(namespace), client.MatchingFields{ReferenceIndex: source.String()})
+}
+
+func (c *Client) index(ctx context.Context, namespace string) error {
+	if c.indexed[namespace] != nil {
+		return nil
+	}
+	all, err := c.InNamespace(ctx, namespace)
+	if err != nil {
+		return err
+	}
+	consumers := map[deps.Source][]*Workload{}
+	for _, w := range all {
+		for _, reference := range w.References() {
+			consumers[reference.Source] = append(consumers[reference.Source], w)
+		}
+	}
+	if c.indexed == nil {
+		c.indexed = map[string]map[deps.Source][]*Workload{}
+	}
+	c.indexed[namespace] = consumers
+	return nil
 }
 
 // Consumed reports whether any workload of the namespace consumes the source, from the cache.

@@ -56,7 +56,7 @@ func Open(flags *genericclioptions.ConfigFlags, version string) (*Cluster, error
 	}
 	c := &Cluster{Config: config, Namespace: namespace, Clock: servertime.New(clock.RealClock{})}
 	config.UserAgent = "kubectl-kick/" + version
-	config.QPS, config.Burst = 50, 100
+	config.QPS = -1 // Few requests are under way at once, and the API server has its own limits.
 	config.WarningHandler = rest.NoWarnings{}
 	config.Wrap(c.Clock.Wrap)
 	if c.Client, err = client.NewWithWatch(config, client.Options{Scheme: Scheme()}); err != nil {

@@ -30,6 +30,7 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	sources := &standings{records: known, bySource: map[deps.Source]explain.SourceState{}}
 	scopes := i.Scopes()
 	scopes.Records, scopes.Unseen = known, sources.unseen
+	scopes.Sources = i.sources.Of(ctx, target.Key.Namespace, target.References())
 	if err := sources.read(ctx, scopes, target); err != nil {
 		return explain.Input{}, err
 	}

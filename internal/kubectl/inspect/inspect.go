@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/owner"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -35,6 +36,7 @@ type Inspector struct {
 	ledger   *ledger.Snapshot
 	owners   *owner.Reader
 	policies *policyReader
+	sources  *source.Snapshots
 	// listed holds the requests of all workloads during a preview.
 	listed map[workload.Key]*v1alpha1.KickRequest
 	// Unseen lists what the user may not read of the installation.
@@ -44,6 +46,7 @@ type Inspector struct {
 // New reads the installation and the ledger of a namespace.
 func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*Inspector, error) {
 	i := &Inspector{cluster: cluster, namespace: namespace, policies: &policyReader{Reader: cluster.Client}}
+	i.sources = &source.Snapshots{Live: cluster.Client}
 	installed, err := cluster.Manager(ctx)
 	switch {
 	case apierrors.IsForbidden(err):

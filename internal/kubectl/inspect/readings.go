@@ -23,7 +23,7 @@ var ErrNoAnswer = errors.New("KICK does not answer")
 func (i *Inspector) Readings(ctx context.Context, target *workload.Workload) (readings []facts.Reading, runs bool, err error) {
 	if i.ledger != nil && i.installed != nil {
 		scopes := Scopes(i.cluster, i.installed)
-		scopes.Records = i.ledger
+		scopes.Records, scopes.Sources = i.ledger, i.sources.Of(ctx, target.Key.Namespace, target.References())
 		if readings, err = scopes.Readings(ctx, target); !apierrors.IsForbidden(err) {
 			return readings, i.installed.Runs(), err
 		}

@@ -1,0 +1,126 @@
+package source
+
+import (
+	"context"
+	"sync"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+const (
+	// listAbove is the number of sources of one kind above which a list is cheaper than a request for each.
+	listAbove = 32
+	pageSize  = 500
+	// parallel is how many single requests are under way at once.
+	parallel = 16
+)
+
+// Snapshots reads the metadata of many sources from the API server, for a caller that has no cache. It remembers what the caller may
+// not read, and does not ask again.
+type Snapshots struct {
+	Live client.Reader
+
+	refused sync.Map // By Key, with an empty name for the list of a kind.
+}
+
+// Of reads each of the sources once, and returns a reader that serves them from memory.
+func (s *Snapshots) Of(ctx context.Context, namespace string, references []deps.Reference) *Reader {
+	byKind := map[v1alpha1.SourceKind][]Key{}
+	for _, reference := range references {
+		byKind[reference.Kind] = append(byKind[reference.Kind], Key{Namespace: namespace, Source: reference.Source})
+	}
+	known := map[Key]answer{}
+	for _, keys := range byKind {
+		if len(keys) <= listAbove || !s.list(ctx, keys, known) {
+			s.getEach(ctx, keys, known)
+		}
+	}
+	return &Reader{Cache: snapshot{Reader: s.Live, known: known}, Live: s.Live}
+}
+
+// list reports whether it has found out about all the keys, which share a namespace and a kind.
+func (s *Snapshots) list(ctx context.Context, keys []Key, known map[Key]answer) bool {
+	all := keys[0]
+	all.Name = ""
+	if _, refused := s.refused.Load(all); refused {
+		return false
+	}
+	listed := map[string]*metav1.PartialObjectMetadata{}
+	for next, more := "", true; more; more = next != "" {
+		page := &metav1.PartialObjectMetadataList{}
+		page.SetGroupVersionKind(schema.GroupVersionKind{Version: "v1", Kind: string(all.Kind) + "List"})
+		if err := s.Live.List(ctx, page, client.InNamespace(all.Namespace), client.Limit(pageSize), client.Continue(next)); err != nil {
+			s.note(all, err)
+			return false // The single requests show the error, if they meet it too.
+		}
+		for i := range page.Items {
+			listed[page.Items[i].Name] = &page.Items[i]
+		}
+		next = page.Continue
+	}
+	for _, key := range keys {
+		if known[key] = (answer{metadata: listed[key.Name]}); listed[key.Name] == nil {
+			known[key] = answer{err: apierrors.NewNotFound(schema.GroupResource{Resource: string(key.Kind)}, key.Name)}
+		}
+	}
+	return true
+}
+
+func (s *Snapshots) getEach(ctx context.Context, keys []Key, known map[Key]answer) {
+	var mutex sync.Mutex
+	workqueue.ParallelizeUntil(ctx, parallel, len(keys), func(i int) {
+		got := s.get(ctx, keys[i])
+		mutex.Lock()
+		defer mutex.Unlock()
+		known[keys[i]] = got
+	})
+}
+
+func (s *Snapshots) get(ctx context.Context, key Key) answer {
+	if refusal, refused := s.refused.Load(key); refused {
+		return answer{err: refusal.(error)}
+	}
+	got := answer{metadata: Metadata(key.Kind)}
+	got.err = s.Live.Get(ctx, key.objectKey(), got.metadata)
+	s.note(key, got.err)
+	return got
+}
+
+func (s *Snapshots) note(key Key, err error) {
+	if apierrors.IsForbidden(err) {
+		s.refused.Store(key, err)
+	}
+}
+
+// answer is what the API server has said about a source.
+type answer struct {
+	metadata *metav1.PartialObjectMetadata
+	err      error
+}
+
+// snapshot serves the metadata that it knows, and passes every other read on.
+type snapshot struct {
+	client.Reader
+	known map[Key]answer
+}
+
+// Get implements client.Reader.
+func (s snapshot) Get(ctx context.Context, name client.ObjectKey, object client.Object, options ...client.GetOption) error {
+	kind := v1alpha1.SourceKind(object.GetObjectKind().GroupVersionKind().Kind)
+	got, known := s.known[Key{Namespace: name.Namespace, Source: deps.Source{Kind: kind, Name: name.Name}}]
+	into, isMetadata := object.(*metav1.PartialObjectMetadata)
+	if !known || !isMetadata {
+		return s.Reader.Get(ctx, name, object, options...)
+	}
+	if got.err == nil {
+		into.ObjectMeta = got.metadata.ObjectMeta
+	}
+	return got.err
+}
