@@ -16,6 +16,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 const (
@@ -41,7 +42,7 @@ func newTestNotification(p *plugin) *cobra.Command {
 				return fmt.Errorf("test the notification %s of namespace %s: %w", arguments[0], s.Namespace, err)
 			}
 			if !result.Delivered {
-				return fmt.Errorf("kicknotification/%s: the test message was not delivered: %s", arguments[0], result.Failure)
+				return fmt.Errorf("kicknotification/%s: the test message was not delivered: %s", arguments[0], text.Flat(result.Failure))
 			}
 			p.say("kicknotification/%s: the receiver took the test message", arguments[0])
 			return nil

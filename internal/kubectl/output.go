@@ -1,16 +1,18 @@
 package kubectl
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	yamlnodes "go.yaml.in/yaml/v3"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
-	"k8s.io/cli-runtime/pkg/printers"
 	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/internal/kubectl/text"
@@ -84,7 +86,7 @@ func write(out io.Writer, as format, object any, asText func(io.Writer) error) e
 		encoder.SetEscapeHTML(false)
 		return encoder.Encode(object)
 	case formatYAML:
-		encoded, err := yaml.Marshal(object)
+		encoded, err := asYAML(object)
 		if err != nil {
 			return err
 		}
@@ -95,15 +97,47 @@ func write(out io.Writer, as format, object any, asText func(io.Writer) error) e
 	}
 }
 
-// plain escapes terminal control characters as kubectl does. Other users write much of the output, such as the reason of a restart.
+// asYAML puts each text with a character that acts on a terminal into double quotes. The escapes of plain keep its value there.
+func asYAML(object any) ([]byte, error) {
+	encoded, err := json.Marshal(object)
+	if err != nil {
+		return nil, err
+	}
+	encoded, err = yaml.JSONToYAML([]byte(text.Visible(string(encoded)))) // YAML cannot read all characters that JSON leaves raw.
+	if err != nil || !bytes.ContainsFunc(encoded, text.Acts) {
+		return encoded, err
+	}
+	var document yamlnodes.Node
+	if err := yamlnodes.Unmarshal(encoded, &document); err != nil {
+		return nil, err
+	}
+	quote(&document)
+	var quoted bytes.Buffer
+	encoder := yamlnodes.NewEncoder(&quoted)
+	encoder.SetIndent(2)
+	encoder.CompactSeqIndent()
+	err = errors.Join(encoder.Encode(&document), encoder.Close())
+	return quoted.Bytes(), err
+}
+
+func quote(node *yamlnodes.Node) {
+	if strings.ContainsFunc(node.Value, text.Acts) {
+		node.Style = yamlnodes.DoubleQuotedStyle
+	}
+	for _, child := range node.Content {
+		quote(child)
+	}
+}
+
+// plain escapes what a terminal would act on. Other users write much of the output, such as the reason of a restart.
 type plain struct{ out io.Writer }
 
 // Write implements io.Writer.
-func (p plain) Write(text []byte) (int, error) {
-	if err := printers.WriteEscaped(p.out, string(text)); err != nil {
+func (p plain) Write(written []byte) (int, error) {
+	if _, err := io.WriteString(p.out, text.Visible(string(written))); err != nil {
 		return 0, err
 	}
-	return len(text), nil
+	return len(written), nil
 }
 
 // console is the user's terminal. It ignores write errors, because there is nowhere to complain.

@@ -25,6 +25,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // restartOptions are the flags of the command restart.
@@ -225,7 +226,7 @@ func concerns(r *v1alpha1.KickRequest, generation int64) bool {
 func progress(r *v1alpha1.KickRequest) string {
 	line := string(r.Status.Phase)
 	if ready := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		line += ", " + ready.Reason + ": " + ready.Message
+		line += ", " + ready.Reason + ": " + text.Flat(ready.Message)
 	}
 	return line
 }

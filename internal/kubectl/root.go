@@ -20,6 +20,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // errFindings makes a command exit with 1 and print nothing more.
@@ -37,7 +38,7 @@ func Run(ctx context.Context, version string, streams genericiooptions.IOStreams
 		return 0
 	case errors.Is(err, errFindings):
 	default:
-		console{streams}.remark("error: %s", withRemedy(err))
+		text.NewWriter(streams.ErrOut).Lines("error: " + withRemedy(err))
 	}
 	return 1
 }
@@ -134,13 +135,13 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 
 // withRemedy adds a remedy to the text of an error, if it knows one.
 func withRemedy(err error) string {
-	text := err.Error()
+	message := err.Error()
 	switch {
-	case meta.IsNoMatchError(err) && strings.Contains(text, v1alpha1.GroupVersion.Group):
-		return text + "\nThis cluster does not know KICK's kinds. `kubectl kick doctor` says what is missing."
+	case meta.IsNoMatchError(err) && strings.Contains(message, v1alpha1.GroupVersion.Group):
+		return message + "\nThis cluster does not know KICK's kinds. `kubectl kick doctor` says what is missing."
 	case apierrors.IsForbidden(err):
-		return text + "\nWhich rights a command needs: docs/kubectl-kick.md."
+		return message + "\nWhich rights a command needs: docs/kubectl-kick.md."
 	default:
-		return text
+		return message
 	}
 }

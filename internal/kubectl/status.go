@@ -18,6 +18,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // statusOptions are the flags of the command status.
@@ -155,6 +156,9 @@ type tabWriter interface {
 func (t *statusTable) row(namespace string, cells ...string) {
 	if t.everywhere {
 		cells = append([]string{namespace}, cells...)
+	}
+	for i := range cells {
+		cells[i] = text.Flat(cells[i])
 	}
 	fmt.Fprintln(t, strings.Join(cells, "\t")) //nolint:errcheck // Flush returns it
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // operand is a sort of argument. The usage line of a command names it, and completion and usage errors follow from that.
@@ -57,7 +59,7 @@ func newOptions(p *plugin) *cobra.Command {
 		Short: "List the flags that all commands take",
 		Args:  cobra.NoArgs,
 		Run: func(cmd *cobra.Command, _ []string) {
-			p.say("All commands take these flags:\n\n%s", strings.TrimRight(cmd.InheritedFlags().FlagUsages(), "\n"))
+			text.NewWriter(p.Out).Lines("All commands take these flags:\n\n" + strings.TrimRight(cmd.InheritedFlags().FlagUsages(), "\n"))
 		},
 	}
 }

@@ -83,7 +83,7 @@ func writePolicy(w *text.Writer, purpose string, p v1alpha1.Policy, spec any) er
 	}
 	w.Line("---")
 	comment(w, "", purpose)
-	w.Line("%s", strings.TrimSuffix(string(encoded), "\n"))
+	w.Lines(strings.TrimSuffix(string(encoded), "\n"))
 	return nil
 }
 

@@ -21,17 +21,29 @@ func NewWriter(out io.Writer) *Writer { return &Writer{out: out} }
 // Err is the first error.
 func (w *Writer) Err() error { return w.err }
 
-// Line writes a line.
+// Line writes a line. Only the format can begin another one.
 func (w *Writer) Line(format string, args ...any) {
+	line := fmt.Sprintf(format, args...)
+	if strings.Count(line, "\n") > strings.Count(format, "\n") {
+		line = fmt.Sprintf(format, flattened(args)...)
+	}
+	w.Lines(line)
+}
+
+// Lines writes a text that has lines of its own.
+func (w *Writer) Lines(lines string) {
 	if w.err == nil {
-		_, w.err = fmt.Fprintf(w.out, format+"\n", args...)
+		_, w.err = io.WriteString(w.out, lines+"\n")
 	}
 }
 
 // List writes a heading and its items, or nothing if there are no items.
 func (w *Writer) List(heading string, items []string) {
 	if len(items) > 0 {
-		w.Line("\n%s\n  - %s", heading, strings.Join(items, "\n  - "))
+		w.Line("\n%s", heading)
+	}
+	for _, item := range items {
+		w.Line("  - %s", item)
 	}
 }
 
@@ -41,7 +53,7 @@ func (w *Writer) Table(rows func(row func(cells ...string))) {
 	table := tabwriter.NewWriter(&aligned, 0, 0, 3, ' ', 0)
 	rows(func(cells ...string) {
 		for i := range cells {
-			cells[i] = breaks.Replace(cells[i])
+			cells[i] = Flat(cells[i])
 		}
 		fmt.Fprintln(table, strings.Join(cells, "\t")) //nolint:errcheck // Flush returns it
 	})
@@ -64,6 +76,3 @@ func Duration(d time.Duration) string {
 	}
 	return written
 }
-
-// breaks replaces the characters that would break a table.
-var breaks = strings.NewReplacer("\n", " ", "\t", " ", "\r", "")
