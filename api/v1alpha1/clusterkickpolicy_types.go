@@ -19,6 +19,11 @@ type ClusterKickPolicySpec struct {
 	// +optional
 	Discovery *Discovery `json:"discovery,omitempty"`
 
+	// adoption is as in a KickPolicy. Without discovery it has no effect.
+	//
+	// +optional
+	Adoption AdoptionMode `json:"adoption,omitempty"`
+
 	// suspend holds back every restart that this policy applies to, even if an active policy selects the workload too.
 	//
 	// +optional

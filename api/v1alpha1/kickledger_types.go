@@ -75,7 +75,23 @@ type SourceRecord struct {
 	// +optional
 	Pending bool `json:"pending,omitempty"`
 
-	// gaps are the last times in which a Secret had lost all its keys. The digests then stay those of the last content.
+	// earlier are the last contents before the present one, oldest first.
+	//
+	// +optional
+	// +listType=atomic
+	Earlier []RecordedSpan `json:"earlier,omitempty"`
+
+	// emptied is true while a Secret that had content has none.
+	//
+	// +optional
+	Emptied bool `json:"emptied,omitempty"`
+
+	// firstSight is the date that KICK gave the content at its first read. Records from older releases lack the field.
+	//
+	// +optional
+	FirstSight metav1.Time `json:"firstSight,omitzero"`
+
+	// gaps are the times in which a Secret had no keys. Only older releases write them, and keep the digests of the last content.
 	//
 	// +optional
 	// +listType=atomic
@@ -114,6 +130,11 @@ type RecordedSpan struct {
 	//
 	// +optional
 	Until metav1.MicroTime `json:"until,omitzero"`
+
+	// digest of the content or value in that time, keyed like the fingerprint.
+	//
+	// +optional
+	Digest []byte `json:"digest,omitempty"`
 }
 
 // recordFields are the fields of a SourceRecord without its methods.
@@ -163,6 +184,12 @@ type KeyRecord struct {
 	//
 	// +optional
 	Added bool `json:"added,omitempty"`
+
+	// earlier are the last values before the present one, oldest first.
+	//
+	// +optional
+	// +listType=atomic
+	Earlier []RecordedSpan `json:"earlier,omitempty"`
 }
 
 // KickLedger holds the records of the sources of one namespace. Ledgers live in KICK's own namespace. Do not edit them. If a

@@ -26,6 +26,13 @@ type KickPolicySpec struct {
 	// +required
 	Discovery Discovery `json:"discovery"`
 
+	// adoption says how KICK takes the running Pods when it first meets a workload or a source. Restart restarts the workload unless its
+	// Pods provably carry the content. Trust takes them as fresh, and acts only on later changes, including those during KICK's
+	// downtime. Trust applies if every policy that manages the workload says so. The default is Restart.
+	//
+	// +optional
+	Adoption AdoptionMode `json:"adoption,omitempty"`
+
 	// schedule says when restarts may run. Without windows they may run at any time.
 	//
 	// +optional
@@ -53,6 +60,19 @@ type KickPolicySpec struct {
 	// +kubebuilder:default=Enforce
 	Guard GuardMode `json:"guard,omitempty"`
 }
+
+// AdoptionMode says how KICK takes Pods that ran before it met them.
+//
+// +kubebuilder:validation:Enum=Restart;Trust
+type AdoptionMode string
+
+// The modes of adoption.
+const (
+	// AdoptionRestart restarts Pods that may be stale.
+	AdoptionRestart AdoptionMode = "Restart"
+	// AdoptionTrust takes them as fresh.
+	AdoptionTrust AdoptionMode = "Trust"
+)
 
 // GuardMode says how the webhook answers when somebody other than KICK restarts a managed workload.
 //

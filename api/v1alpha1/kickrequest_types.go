@@ -241,6 +241,12 @@ type KickRequestStatus struct {
 	// +kubebuilder:validation:MaxItems=10
 	History []RestartRecord `json:"history,omitempty"`
 
+	// adoptedAt is when KICK met the workload under policies with adoption Trust. Earlier changes restart nothing. The request stays
+	// for as long as it has this field.
+	//
+	// +optional
+	AdoptedAt *metav1.MicroTime `json:"adoptedAt,omitempty"`
+
 	// completedAt is when the request ended. KICK deletes the request after --request-ttl, or after --history-ttl if it has a history.
 	// A failed request stays until the workload is rolled out with the change.
 	//

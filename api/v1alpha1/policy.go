@@ -42,6 +42,7 @@ func (p *ClusterKickPolicy) Terms() *KickPolicySpec {
 	s := &p.Spec
 	terms := &KickPolicySpec{
 		Suspend: s.Suspend, DryRun: s.DryRun, Schedule: s.Schedule, GitOps: s.GitOps, Restart: s.Restart, Guard: s.Guard,
+		Adoption: s.Adoption,
 	}
 	if s.Discovery != nil {
 		terms.Discovery = *s.Discovery

@@ -145,7 +145,7 @@ func (p *pass) requestIfStale(ctx context.Context) error {
 	}
 	for {
 		switch found := assess.Of(nil, &g.Facts, p.Settings.TTL, p.Clock.Now()); {
-		case len(found.Reopens) > 0:
+		case !found.Stage.Ended():
 			return p.Ensure(ctx, g.Workload, 0)
 		case found.Need == assess.NeedNothing:
 			g.Note(found.Found)
@@ -200,11 +200,11 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
 	g := p.gathering
 	g.Facts.Issued, g.Facts.Denied = p.attempts.issued, p.attempts.denied
-	if err := g.ForRequest(ctx, present); err != nil {
-		return step, now, err
-	}
 	if err := p.Clock.Confirm(ctx); err != nil {
 		return step, now, fmt.Errorf("ask the API server for the time: %w", err)
+	}
+	if err := g.ForRequest(ctx, present); err != nil {
+		return step, now, err
 	}
 	for err == nil {
 		now = p.Clock.Now()

@@ -184,7 +184,7 @@ func previewWorkloads(ctx context.Context, cluster *connection.Cluster, p v1alph
 			return err
 		}
 		report.Workloads = append(report.Workloads, preview.Workload{
-			Name: shown(w.Key), Sources: of.Sources, Verdict: of.Verdict, Decision: of.Decision,
+			Name: shown(w.Key), Sources: of.Sources, Verdict: of.Verdict, FirstSight: of.FirstSight, Decision: of.Decision,
 			Others: slices.DeleteFunc(reaching, func(other string) bool { return other == name }), Warning: held[w.Key],
 		})
 		report.Unseen = merged(report.Unseen, of.Unseen)

@@ -69,7 +69,9 @@ func waitFor(ctx context.Context, s *session, key workload.Key, strict bool) err
 		case seen.excepted && strict:
 			return fmt.Errorf("some Pods of %s may run with old content: %s", shown(key), seen.line)
 		case seen.over:
-			if !seen.excepted {
+			if len(seen.unfollowed) > 0 {
+				s.say("%s: KICK does not follow the sources that only the Pods name: %s", shown(key), strings.Join(seen.unfollowed, ", "))
+			} else if !seen.excepted && !seen.trusted {
 				s.say("%s: the Pods carry every change made before %s", shown(key), w.began.UTC().Format(time.RFC3339))
 			}
 			s.say("%s: %s", shown(key), seen.line)
@@ -151,7 +153,10 @@ func newWaiter(ctx context.Context, s *session, key workload.Key) (*waiter, erro
 // checkResult says whether the wait is over, and if so whether with exceptions. It holds the line to print.
 type checkResult struct {
 	over, excepted bool
-	line           string
+	// trusted is true if some change counts as carried without a proof. unfollowed names the sources that only Pods name.
+	trusted    bool
+	unfollowed []string
+	line       string
 }
 
 // check reads the workload once.
@@ -243,7 +248,11 @@ func (w *waiter) conclude(input explain.Input) (checkResult, error) {
 	review := assess.Of(status, &awaited, input.Settings.TTL, w.cluster.Now()).Review()
 	switch delivery := review.Delivery(); {
 	case delivery == assess.Delivered:
-		return checkResult{over: true, excepted: review.Except.Any(), line: review.Sentence()}, nil
+		result := checkResult{over: true, excepted: review.Except.Any(), trusted: len(review.Adoption.Trusted) > 0, line: review.Sentence()}
+		for _, source := range review.Unfollowed {
+			result.unfollowed = append(result.unfollowed, source.String())
+		}
+		return result, nil
 	case delivery == assess.Undeliverable:
 		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", shown(w.key), progress(input.Request))
 	case status != nil && !status.Phase.Terminal():

@@ -14,7 +14,7 @@ const (
 	wholeSeconds  excuse = "loss: a first sight has whole seconds"
 	removedUnseen excuse = "loss: the API server did not date the removal of a key"
 	changedBack   excuse = "loss: changed and changed back unseen"
-	emptiedUnseen excuse = "loss: a container started before KICK saw that the Secret was emptied"
+	leftUnseen    excuse = "loss: a container started before KICK saw its content leave, and that content returned"
 	cameBack      excuse = "loss: an optional source was missing and came back as it was"
 	redeployed    excuse = "loss: a rollback to a revision from the second of the change"
 	sealedUnseen  excuse = "loss: an immutable source was recreated before a first sight"
@@ -33,7 +33,7 @@ const (
 // caps says how many cases each limit may excuse for a thousand restarts, about twice as many as long runs show. A limit that excuses more
 // has begun to hide a fault.
 var caps = map[excuse]int{
-	wholeSeconds: 2, removedUnseen: 5, changedBack: 10, emptiedUnseen: 5, cameBack: 12, redeployed: 2, sealedUnseen: 5, inherited: 15,
+	wholeSeconds: 2, removedUnseen: 5, changedBack: 10, leftUnseen: 5, cameBack: 12, redeployed: 2, sealedUnseen: 5, inherited: 15,
 	datedLate: 15, justLost: 5, overtaking: 12, traceless: 3, intoRollback: 6, unrequested: 20, shownOlder: 30, seenLate: 2,
 }
 
@@ -123,8 +123,8 @@ func (j *judge) bySighting(o comparison, s sighting) excuse {
 		return cameBack
 	case returned && o.r.version > s.previous:
 		return changedBack
-	case j.emptiedUnseen(o):
-		return emptiedUnseen
+	case j.leftUnseen(o):
+		return leftUnseen
 	case s.first() && datedBefore && o.at.Before(s.written.Add(time.Second)):
 		return wholeSeconds
 	case s.first() && gone, o.undated && datedBefore && (s.first() || s.written.After(history[s.previous].at)):
@@ -134,14 +134,20 @@ func (j *judge) bySighting(o comparison, s sighting) excuse {
 	}
 }
 
-// emptiedUnseen reports whether a container started on an emptied Secret before a manager had read it, and the former content returned.
-func (j *judge) emptiedUnseen(o comparison) bool {
-	if o.r.version <= 0 || len(o.r.data) > 0 || !maps.Equal(j.c.history[o.source][o.r.version-1].data, o.data) {
-		return false
+// leftUnseen reports whether a container started on an interlude before the date that a manager could give it, and the former content
+// returned.
+func (j *judge) leftUnseen(o comparison) bool {
+	history := j.c.history[o.source]
+	for left := 1; left <= o.r.version; left++ {
+		late := func(s sighting) bool {
+			misdated := history[left].undated || s.written.After(history[left].at)
+			return !s.first() && misdated && o.k.started.Before(s.at.Add(tolerance))
+		}
+		if !o.differs(history[left-1].data, o.data) && slices.ContainsFunc(j.datingsOf(o.source, left), late) {
+			return true
+		}
 	}
-	return slices.ContainsFunc(j.datingsOf(o.source, o.r.version), func(s sighting) bool {
-		return !s.first() && o.k.started.Before(s.at.Add(tolerance))
-	})
+	return false
 }
 
 // byDeploy names the limit that makes the workload or the revision of a Pod look younger than a change, if any.

@@ -4,8 +4,6 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
 // exempt reports whether logic shows that a Pod carries a change although it came to its node before. KICK has to see that only if it has
@@ -32,15 +30,19 @@ func (j *judge) waitedFor(p *pod, t target) bool {
 	})
 }
 
-// sleptThrough reports whether the change only refills an emptied Secret, and the Pod's containers have run since before it was emptied.
+// remembered is how many changes back KICK has to recognize content.
+const remembered = 3
+
+// sleptThrough reports whether the change brings back the content with which the Pod came, and its containers have run since before that
+// content left.
 func (j *judge) sleptThrough(p *pod, t target) bool {
 	history := j.c.history[t.source]
-	if t.source.Kind != v1alpha1.Secret || t.version < 2 || j.c.sealed[t.source] || !j.followed(t, t.version) || !j.followed(t, t.version-1) {
-		return false
+	for left := t.version - 1; left >= max(1, t.version+1-remembered) && j.followed(t, left) && j.followed(t, t.version); left-- {
+		former := target{source: t.source, version: left - 1, change: history[left-1]}
+		disturbed := func(k *container) bool { return k.started.Add(tolerance + 2*time.Second).After(history[left].at) }
+		if maps.Equal(former.data, t.data) && !p.cameBy(j.latestDate(former)) && p.ready && !slices.ContainsFunc(p.containers, disturbed) {
+			return !j.c.sealed[t.source]
+		}
 	}
-	emptied, former := history[t.version-1], target{source: t.source, version: t.version - 2, change: history[t.version-2]}
-	if len(emptied.data) > 0 || !maps.Equal(former.data, t.data) || p.cameBy(j.latestDate(former)) || !p.ready {
-		return false
-	}
-	return !slices.ContainsFunc(p.containers, func(k *container) bool { return k.started.Add(tolerance + time.Second).After(emptied.at) })
+	return false
 }

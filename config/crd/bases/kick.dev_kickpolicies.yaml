@@ -76,6 +76,15 @@ spec:
           spec:
             description: spec selects workloads and says when they may restart.
             properties:
+              adoption:
+                description: |-
+                  adoption says how KICK takes the running Pods when it first meets a workload or a source. Restart restarts the workload unless its
+                  Pods provably carry the content. Trust takes them as fresh, and acts only on later changes, including those during KICK's
+                  downtime. Trust applies if every policy that manages the workload says so. The default is Restart.
+                enum:
+                - Restart
+                - Trust
+                type: string
               discovery:
                 description: discovery selects the workloads to manage and the sources
                   whose changes count.

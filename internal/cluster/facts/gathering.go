@@ -190,11 +190,11 @@ func (g *Gathering) AskOwners(ctx context.Context) {
 
 // observeSources takes the records of the sources in the workload's scope.
 func (g *Gathering) observeSources(ctx context.Context) error {
-	g.Facts.Observed = newObserved()
+	g.Facts.Observed, g.Facts.References = newObserved(), g.Workload.References()
 	if !g.Facts.Scope.Managed() {
 		return nil
 	}
-	for _, reference := range g.Workload.References() {
+	for _, reference := range g.Facts.References {
 		key := source.Key{Namespace: g.Workload.Key.Namespace, Source: reference.Source}
 		switch metadata, err := g.Scopes.Sources.Metadata(ctx, key); {
 		case apierrors.IsForbidden(err) && g.Scopes.Unseen != nil:
@@ -221,7 +221,7 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 	if g.Notes.awaitsRead(name, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
 		observed.Unread = append(observed.Unread, fmt.Sprintf("the %s %s", name.Kind, name.Name))
 	}
-	if record.Emptied() && reference.Required {
+	if record.Emptied && reference.Required {
 		observed.Missing = append(observed.Missing, fmt.Sprintf("the content of the emptied %s %s", name.Kind, name.Name))
 	} else if lacks := record.Lacks(reference); lacks != "" {
 		observed.Missing = append(observed.Missing, fmt.Sprintf("the key %s of the %s %s", lacks, name.Kind, name.Name))
@@ -236,8 +236,8 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 
 func newObserved() assess.Observed {
 	return assess.Observed{
-		Changes: freshness.Changes{}, Debuts: map[deps.Source]*observation.Debut{},
+		Changes: freshness.Changes{}, FirstSights: freshness.Changes{}, Debuts: map[deps.Source]*observation.Debut{},
 		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{},
-		Returned: map[deps.Source]*observation.Return{}, Renewals: map[deps.Source][]observation.Certificate{},
+		Returned: map[deps.Source][]observation.Span{}, Renewals: map[deps.Source][]observation.Certificate{},
 	}
 }

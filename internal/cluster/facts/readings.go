@@ -28,8 +28,10 @@ type Reading struct {
 	Debut *observation.Debut `json:"debut,omitempty"`
 	// Reborn is true if an immutable source was replaced under this name.
 	Reborn bool `json:"reborn,omitempty"`
-	// Returned is set if that change only brought back the content of an emptied Secret.
-	Returned *observation.Return `json:"returned,omitempty"`
+	// Returned lists the earlier times in which the source had the content of that change.
+	Returned []observation.Span `json:"spans,omitempty"`
+	// FirstSight is true if that change is only the date of the content that KICK found at its first read.
+	FirstSight bool `json:"firstSight,omitempty"`
 }
 
 // Readings returns the readings of the sources that exist and count for a workload.
@@ -66,6 +68,7 @@ func readingOf(
 	reference.Whole = keys == nil
 	reading.Returned, reading.Debut = record.Returned(reference), record.Debut(reading.ChangedAt)
 	reading.Appeared = reading.Debut != nil && reading.Debut.Source
+	reading.FirstSight = reading.ChangedAt.Equal(record.FirstSight)
 	return reading, keys
 }
 
@@ -75,6 +78,9 @@ func (r Reading) addTo(observed *assess.Observed) {
 		return
 	}
 	observed.Changes[r.Source], observed.Debuts[r.Source], observed.Returned[r.Source] = r.ChangedAt, r.Debut, r.Returned
+	if r.FirstSight {
+		observed.FirstSights[r.Source] = r.ChangedAt
+	}
 	if r.Reborn {
 		observed.Reborn = append(observed.Reborn, r.Source)
 	}

@@ -28,12 +28,11 @@ func encode(source deps.Source, record observation.Record) v1alpha1.SourceRecord
 		Keys:            encodeKeys(record.Keys),
 		KeysOmitted:     record.Keys == nil,
 		Pending:         record.Pending,
-		ContentAt:       metav1.NewMicroTime(record.ContentAt),
+		Earlier:         encodeStints(record.Earlier),
+		Emptied:         record.Emptied,
+		FirstSight:      metav1.NewTime(record.FirstSight),
 		Immutable:       record.Immutable,
 		Reborn:          record.Reborn,
-	}
-	for _, gap := range record.Gaps {
-		stored.Gaps = append(stored.Gaps, span(gap.From, gap.Until))
 	}
 	for _, certificate := range record.Certificates {
 		stored.Certificates = append(stored.Certificates, span(certificate.Since, certificate.EndsAt))
@@ -61,23 +60,43 @@ func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observatio
 		Encoding:        record.Encoding,
 		Keys:            decodeKeys(record),
 		Pending:         record.Pending,
-		ContentAt:       record.ContentAt.Time,
+		Earlier:         decodeStints(record.Earlier),
+		Emptied:         record.Emptied,
+		FirstSight:      record.FirstSight.Time,
 		Immutable:       record.Immutable,
 		Reborn:          record.Reborn,
 	}
-	for _, gap := range record.Gaps {
-		decoded.Gaps = append(decoded.Gaps, observation.Gap{From: gap.From.Time, Until: gap.Until.Time})
-	}
+	migrateGaps(record, &decoded)
 	for _, held := range record.Certificates {
 		decoded.Certificates = append(decoded.Certificates, observation.Certificate{Since: held.From.Time, EndsAt: held.Until.Time})
 	}
 	return name, decoded, true
 }
 
+func encodeStints(stints observation.Stints) (list []v1alpha1.RecordedSpan) {
+	for _, stint := range stints {
+		recorded := span(stint.Since, stint.Until)
+		recorded.Digest = stint.Digest
+		list = append(list, recorded)
+	}
+	return list
+}
+
+func decodeStints(list []v1alpha1.RecordedSpan) (stints observation.Stints) {
+	for _, recorded := range list {
+		span := observation.Span{Since: recorded.From.Time, Until: recorded.Until.Time}
+		stints = append(stints, observation.Stint{Span: span, Digest: recorded.Digest})
+	}
+	return stints
+}
+
 func encodeKeys(keys observation.Keys) []v1alpha1.KeyRecord {
 	var list []v1alpha1.KeyRecord
 	for _, key := range keys {
-		list = append(list, v1alpha1.KeyRecord{Name: key.Name, Digest: key.Digest, ChangedAt: metav1.NewMicroTime(key.ChangedAt), Added: key.Added})
+		list = append(list, v1alpha1.KeyRecord{
+			Name: key.Name, Digest: key.Digest, ChangedAt: metav1.NewMicroTime(key.ChangedAt), Added: key.Added,
+			Earlier: encodeStints(key.Earlier),
+		})
 	}
 	return list
 }
@@ -88,17 +107,20 @@ func decodeKeys(record *v1alpha1.SourceRecord) observation.Keys {
 	}
 	keys := make([]observation.KeyRecord, len(record.Keys))
 	for i, key := range record.Keys {
-		keys[i] = observation.KeyRecord{Name: intern.String(key.Name), Digest: key.Digest, ChangedAt: key.ChangedAt.Time, Added: key.Added}
+		keys[i] = observation.KeyRecord{
+			Name: intern.String(key.Name), Digest: key.Digest, ChangedAt: key.ChangedAt.Time, Added: key.Added,
+			Earlier: decodeStints(key.Earlier),
+		}
 	}
 	return observation.KeysOf(keys...)
 }
 
 // weightOf is about how many bytes a record takes in a ledger object.
 func weightOf(source deps.Source, record observation.Record) int {
-	const ofRecord, ofKey, ofSpan = 380, 115, 90
-	weight := ofRecord + len(source.Name) + ofSpan*(len(record.Gaps)+len(record.Certificates))
+	const ofRecord, ofKey, ofSpan = 420, 115, 150
+	weight := ofRecord + len(source.Name) + ofSpan*(len(record.Earlier)+len(record.Certificates))
 	for _, key := range record.Keys {
-		weight += ofKey + len(key.Name)
+		weight += ofKey + len(key.Name) + ofSpan*len(key.Earlier)
 	}
 	return weight
 }

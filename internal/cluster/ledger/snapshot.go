@@ -47,15 +47,16 @@ func (s *Snapshot) add(object *v1alpha1.KickLedger) {
 	}
 }
 
-// present stands for the digest of a key that exists.
-var present = []byte{}
+// present stands for the digest of the present content, and of a key that exists.
+var present = []byte{1}
 
 func withoutDigests(record observation.Record) observation.Record {
-	record.Fingerprint = nil
+	record.Fingerprint, record.Earlier = present, record.Earlier.Redigested(record.Fingerprint, present)
 	for i, key := range record.Keys {
 		if key.Digest != nil {
 			record.Keys[i].Digest = present
 		}
+		record.Keys[i].Earlier = key.Earlier.Redigested(key.Digest, record.Keys[i].Digest)
 	}
 	return record
 }

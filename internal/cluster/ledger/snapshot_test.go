@@ -20,7 +20,8 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	changed := time.Date(2026, 8, 6, 12, 0, 0, 1000, time.UTC)
 	stored := observation.Record{
 		ResourceVersion: "7", ChangedAt: changed, Fingerprint: []byte("digest-of-all"), KeyID: "k", Pending: true,
-		Keys: observation.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
+		Earlier: observation.Stints{{Digest: []byte("digest-of-all")}, {Digest: []byte("digest-between")}},
+		Keys:    observation.Keys{{Name: "gone", ChangedAt: changed}, {Name: "user", Digest: []byte("digest-u"), ChangedAt: changed}},
 	}
 	if err := put(t, store, key("db"), stored); err != nil {
 		t.Fatal(err)
@@ -41,7 +42,10 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	if lacks := read.Lacks(reference); lacks != "gone" {
 		t.Errorf("lacks %q, want the removed key", lacks)
 	}
-	if text := fmt.Sprintf("%s %+v", read.Fingerprint, read.Keys); strings.Contains(text, "digest") {
+	if spans := read.Returned(deps.Reference{Whole: true}); len(spans) != 1 || len(read.Earlier) != 1 {
+		t.Fatalf("the content was there before in %v, of %v", spans, read.Earlier)
+	}
+	if text := fmt.Sprintf("%s %+v %s", read.Fingerprint, read.Keys, read.Earlier[0].Digest); strings.Contains(text, "digest") {
 		t.Errorf("a digest is told: %s", text)
 	}
 	if snapshot.Size() != 1 || snapshot.Pending() != 1 || snapshot.Ledgers() != 1 {

@@ -53,3 +53,17 @@ func configMapContent(object client.Object) fingerprint.Content {
 		Kind: v1alpha1.ConfigMap, Immutable: ptr.Deref(configMap.Immutable, false), Data: text, BinaryData: configMap.BinaryData,
 	}
 }
+
+// vital holds the keys that the API server lets nobody remove from a type of Secret. Such a Secret is emptied by blanking them.
+var vital = map[string][]string{
+	string(corev1.SecretTypeTLS):       {corev1.TLSCertKey, corev1.TLSPrivateKeyKey},
+	string(corev1.SecretTypeBasicAuth): {corev1.BasicAuthUsernameKey, corev1.BasicAuthPasswordKey},
+}
+
+// void reports whether a Secret has no content. An opaque Secret may mean its blank values.
+func void(content fingerprint.Content) bool {
+	if keys := vital[content.Type]; keys != nil {
+		return !slices.ContainsFunc(keys, func(key string) bool { return len(content.Data[key]) > 0 })
+	}
+	return content.Kind == v1alpha1.Secret && len(content.Data) == 0
+}

@@ -141,7 +141,8 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 		KeyID:           under.ID,
 		Keys:            under.KeyDigests(content),
 
-		Void:              key.Kind == v1alpha1.Secret && len(content.Data) == 0,
+		Void:              void(content),
+		Vital:             vital[content.Type],
 		Immutable:         content.Immutable,
 		CertificateEndsAt: observation.CertificateEnd(content.Data[corev1.TLSCertKey]),
 	}, true, nil

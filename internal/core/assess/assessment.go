@@ -28,6 +28,8 @@ const (
 	Unmanaged
 	// Sourceless: the workload consumes no source that a policy covers.
 	Sourceless
+	// Adopted: KICK takes all changes on trust.
+	Adopted
 	// Unread: KICK has yet to read the sources for the first time.
 	Unread
 	// WithdrawnAfterFailure: a restart by hand was withdrawn, and the restart before it had failed.
@@ -66,7 +68,8 @@ type Assessment struct {
 	// LookAt is when the situation may change although nothing happens, zero for never.
 	LookAt time.Time
 
-	// Stage is that of the request. An ended request that Reopens counts as Reading.
+	// Stage is that of the request. A request that has ended or is absent, and has to open, counts as Reading. Reopens says for
+	// which changes, if any.
 	Stage   stored.Stage
 	Reopens freshness.Changes
 	// OpenSince is when the request was opened.
@@ -78,8 +81,9 @@ type Assessment struct {
 	Rollout  rollout.State
 	Progress Progress
 
-	// Changes are those of the sources and the restart by hand. Open are the changes that Restart does not cover.
+	// Changes are those of the sources and the restart by hand, except the trusted ones. Restart does not cover the Open changes.
 	Changes, Open freshness.Changes
+	Adoption      Adoption
 	// Wish is the restart by hand that is still to be made, nil for none. WithdrawnBy names the person who took one back.
 	Wish        *v1alpha1.ManualRestart
 	WithdrawnBy string
@@ -147,6 +151,8 @@ func unstamped(s *subject) Assessment {
 		return s.is(Unmanaged)
 	case len(s.Changes) == 0 && s.facts.Unobserved:
 		return s.is(Unread)
+	case len(s.Changes) == 0 && len(s.Adoption.Trusted) > 0:
+		return s.is(Adopted)
 	case len(s.Changes) == 0:
 		return s.is(Sourceless)
 	case s.Rollout.Complete:

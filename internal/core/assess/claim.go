@@ -75,6 +75,9 @@ func (e Exceptions) Caveat() string {
 
 // Sentence says what the Pods carry, with all exceptions. The request, explain and wait all end with it.
 func (a Assessment) Sentence() string {
+	if len(a.Changes) == 0 && len(a.Adoption.Trusted) > 0 {
+		return "the Pods are taken as fresh without a proof, because the policies have adoption: Trust"
+	}
 	if caveat := a.Except.Caveat(); caveat != "" {
 		return endings[a.Ending].done + ", but " + caveat
 	}

@@ -18,6 +18,9 @@ func ended(s *subject, ttl time.Duration) Assessment {
 	if opening := stored.Reopening(s.status, s.Changes); len(opening) > 0 && s.status != noRequest {
 		return open(s.reopened(opening))
 	}
+	if s.status == noRequest && !s.Adoption.At.IsZero() {
+		return open(s.reopened(nil)) // The request has to remember the meeting.
+	}
 	if s.Stage == stored.Failed {
 		return failed(s, ttl)
 	}

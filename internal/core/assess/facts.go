@@ -22,6 +22,8 @@ type Facts struct {
 	Namespace string
 	// Scope is what the policies say about the workload.
 	Scope policy.Scope
+	// References are the sources that the Pod template names.
+	References []deps.Reference
 	Observed
 	// Manual is the restart that a person asked for, nil for none.
 	Manual *v1alpha1.ManualRestart
@@ -70,8 +72,10 @@ type Observed struct {
 	Debuts map[deps.Source]*observation.Debut
 	// Reborn lists the sources that replaced an immutable source of the same name.
 	Reborn []deps.Source
-	// Returned are the changes that only brought back the content of an emptied Secret.
-	Returned map[deps.Source]*observation.Return
+	// Returned holds the earlier times in which each source had its present content.
+	Returned map[deps.Source][]observation.Span
+	// FirstSights are the changes that KICK has not seen happen. They only date the content that it found.
+	FirstSights freshness.Changes
 	// Renewals are the certificates that each source has held.
 	Renewals map[deps.Source][]observation.Certificate
 	// Keys are the change times of the consumed keys, for sources with granularity Key.

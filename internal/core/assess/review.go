@@ -1,6 +1,12 @@
 package assess
 
-import "github.com/kick-dev/kick/internal/core/freshness"
+import (
+	"slices"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+)
 
 // Review is an assessment with its proofs. It is meant for complete facts: revision and Pods, whether or not the situation asks for them.
 // Due describes the restart that may follow, even where a rollout has to end first.
@@ -10,6 +16,8 @@ type Review struct {
 	Proofs []freshness.Line
 	// Lacked are the changes that a staying Pod may lack.
 	Lacked freshness.Changes
+	// Unfollowed are the sources that only Pods name, such as those of a volume that a mesh injects.
+	Unfollowed []deps.Source
 }
 
 // Review adds the proofs.
@@ -21,6 +29,10 @@ func (a Assessment) Review() Review {
 			r.Lacked[proof.Source] = proof.ChangedAt
 		}
 	}
+	for _, source := range a.Adoption.Trusted.Newest() {
+		r.Proofs = append(r.Proofs, freshness.Line{Source: source, ChangedAt: a.Adoption.Trusted[source], Proof: freshness.ByTrust})
+	}
+	r.Unfollowed = unfollowed(s)
 	if a.Situation != Fresh && a.Situation != Draining {
 		r.Assessment = withLeftovers(a, a.Changes, a.Ending)
 	}
@@ -30,6 +42,28 @@ func (a Assessment) Review() Review {
 		r.Brings = brings
 	}
 	return r
+}
+
+// ofServiceAccounts are the ConfigMaps that clusters add to every Pod with its token. Their clients read them again by themselves.
+var ofServiceAccounts = []string{"kube-root-ca.crt", "openshift-service-ca.crt"}
+
+func unfollowed(s *subject) (sources []deps.Source) {
+	for _, pod := range s.evidence.Pods {
+		for _, fetch := range pod.Fetches {
+			named := func(reference deps.Reference) bool { return reference.Source == fetch.Source }
+			standard := fetch.Kind == v1alpha1.ConfigMap && slices.Contains(ofServiceAccounts, fetch.Name)
+			if pod.LeavesBy.IsZero() && !standard && !slices.ContainsFunc(s.facts.References, named) {
+				sources = append(sources, fetch.Source)
+			}
+		}
+	}
+	slices.SortFunc(sources, deps.Source.Compare)
+	return slices.Compact(sources)
+}
+
+// OnFirstSights reports whether a restart is due only for content that KICK found, and did not see change.
+func (r Review) OnFirstSights() bool {
+	return len(r.Brings) > 0 && len(r.Brings.Without(freshness.Coverage{Changes: r.subject.facts.FirstSights})) == 0
 }
 
 // curable returns the changes that a restart would bring, given the changes that some Pods lack.
@@ -62,7 +96,7 @@ func (r Review) Delivery() Delivery {
 	excepted := r.Rollout.Complete && r.Rollout.Partial // The situation is Stale if a restart could reach these Pods.
 	carried := (len(r.Lacked) == 0 || excepted && r.Situation == AtRest) && len(r.Leaving.Pods) == 0
 	switch r.Situation {
-	case Fresh, Sourceless:
+	case Fresh, Sourceless, Adopted:
 		return Delivered
 	case AtRest:
 		if carried {

@@ -36,6 +36,9 @@ func newSubject(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time)
 	}
 	s.silentNodes = s.onlyMissingOn()
 	s.Rollout.Complete = s.Rollout.Complete || len(s.silentNodes) > 0
+	if s.Adoption = adoptionOf(s); len(s.Adoption.Trusted) > 0 {
+		s.Changes = s.Changes.Without(freshness.Coverage{Changes: s.Adoption.Trusted})
+	}
 	if facts.Manual != nil && facts.Scope.Managed() {
 		s.Changes = s.Changes.And(stored.Wish(facts.Manual))
 	}
@@ -74,10 +77,11 @@ func (s *subject) onlyMissingOn() []string {
 func (s *subject) fullEvidence() freshness.Evidence {
 	evidence := s.facts.Evidence
 	evidence.Rollout, evidence.Debuts, evidence.Returned = s.Rollout, s.facts.Debuts, s.facts.Returned
+	evidence.TrustedUntil = s.Adoption.At
 	if unreplaced := s.awaitsReplacement() || s.Rollout.OnDelete && s.Stage == stored.Failed; s.Stamp == OnTemplate && !unreplaced {
 		evidence.Carried = stored.Coverage(s.Restart)
 	}
-	if evidence.Settled = s.Stage.Ended(); evidence.Settled && s.Stage != stored.Failed {
+	if evidence.Settled = s.Stage.Ended(); s.Stamp == Undecided || evidence.Settled && s.Stage != stored.Failed {
 		evidence.Judged = stored.Coverage(s.Restart)
 	}
 	// The workload may have taken over older Pods during a wait, and a former leader may have found such Pods.
@@ -111,7 +115,7 @@ func (s *subject) needs(need Need) Assessment {
 // reopened returns the subject of an ended request that opens again.
 func (s subject) reopened(changes freshness.Changes) *subject {
 	s.Stage, s.Reopens, s.OpenSince, s.WithdrawnBy = stored.Reading, changes, s.now.Truncate(time.Second), ""
-	s.evidence.Settled, s.evidence.Judged = false, freshness.Coverage{}
+	s.evidence.Settled = false
 	return &s
 }
 

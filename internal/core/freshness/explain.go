@@ -21,6 +21,8 @@ const (
 	ByRevision Proof = "Revision"
 	// ByPods: each Pod has a Ground.
 	ByPods Proof = "Pods"
+	// ByTrust: the policies take the change as carried, because KICK met the workload or the source after it.
+	ByTrust Proof = "Trust"
 )
 
 // Line is the evidence about one source.

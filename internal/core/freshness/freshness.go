@@ -92,13 +92,15 @@ type Evidence struct {
 	Rollout rollout.State
 	// Debuts holds the sources whose last change brought a source or keys into being.
 	Debuts map[deps.Source]*observation.Debut
-	// Returned holds the sources whose last change only brought back the content from before a gap.
-	Returned map[deps.Source]*observation.Return
+	// Returned holds the earlier times in which each source had its present content.
+	Returned map[deps.Source][]observation.Span
 	// Settled is true if no restart is open for the changes, because KICK judged them when they came. The order within a
 	// second is no longer known, so a change in the second of a Pod's arrival counts as carried.
 	Settled bool
-	// Judged are the changes for which a request has ended well. A container that has started since never saw their gaps.
+	// Judged are the changes for which a request has ended well. A container that has started since saw no other content.
 	Judged Coverage
+	// TrustedUntil is the instant up to which the policies take all content as carried, zero for none.
+	TrustedUntil time.Time
 	// Carried are the changes that the present template's stamp is known to cover. It is set only when KICK issued the
 	// stamp that the template carries: any other stamp proves nothing.
 	Carried Coverage
@@ -171,11 +173,11 @@ func Judge(changes Changes, evidence Evidence) Verdict {
 func judgePods(changes, open Changes, evidence Evidence) Verdict {
 	switch lacked := evidence.Earlier.lacked(open); {
 	case evidence.PodsRead:
-	case anyOf(open, evidence.Returned) && !maps.EqualFunc(evidence.Earlier.Asked, changes, time.Time.Equal):
+	case evidence.anyReturned(open) && !maps.EqualFunc(evidence.Earlier.Asked, changes, time.Time.Equal):
 		return Verdict{Outcome: NeedsPods} // Pods from before such a change may carry it.
 	case evidence.ranBefore(open):
 		return Verdict{Outcome: Stale, Stale: open}
-	case anyOf(lacked.Without(Coverage{Changes: evidence.Earlier.Asked}), evidence.Debuts):
+	case evidence.anyDebut(lacked.Without(Coverage{Changes: evidence.Earlier.Asked})):
 		return Verdict{Outcome: NeedsPods} // A Pod that lacked an earlier change may have waited for this one.
 	case len(lacked) > 0:
 		return Verdict{Outcome: Stale, Stale: lacked, Recalled: true}
@@ -225,12 +227,15 @@ func Lingering(changes Changes, evidence Evidence) []Pod {
 // ranBefore reports whether some Pod provably ran before each of the changes. With mixed templates that proves nothing,
 // because that Pod may read none of the sources.
 func (e Evidence) ranBefore(changes Changes) bool {
-	return e.allOfRevision() && !anyOf(changes, e.Returned) && !e.RunsSince.IsZero() && len(changes.After(e.RunsSince)) == len(changes)
+	return e.allOfRevision() && !e.anyReturned(changes) && !e.RunsSince.IsZero() && len(changes.After(e.RunsSince)) == len(changes)
 }
 
-// anyOf reports whether a table has an entry for the source of some change.
-func anyOf[T any](changes Changes, table map[deps.Source]*T) bool {
-	return len(changes.filter(func(source deps.Source, _ time.Time) bool { return table[source] != nil })) > 0
+func (e Evidence) anyReturned(changes Changes) bool {
+	return len(changes.filter(func(source deps.Source, _ time.Time) bool { return len(e.Returned[source]) > 0 })) > 0
+}
+
+func (e Evidence) anyDebut(changes Changes) bool {
+	return len(changes.filter(func(source deps.Source, _ time.Time) bool { return e.Debuts[source] != nil })) > 0
 }
 
 // change is one change of a source, with the evidence that concerns it.
@@ -239,24 +244,26 @@ type change struct {
 	at              time.Time
 	settled, judged bool
 	debut           *observation.Debut
-	returned        *observation.Return
+	returned        []observation.Span
 }
 
 func (e Evidence) change(source deps.Source, at time.Time) change {
 	return change{source, at, e.Settled, e.Judged.covers(source, at), e.Debuts[source], e.returned(source)}
 }
 
-// returned describes the content that came back after a gap, nil for a source that changed otherwise. Its date is left out if the
-// template proves that all Pods are younger.
-func (e Evidence) returned(source deps.Source) *observation.Return {
-	back := e.Returned[source]
-	if back == nil || !e.Rollout.Complete || !e.allOfRevision() {
-		return back
+// returned lists the earlier spans of the present content. A span includes the whole second of its start if the Pods of that second are
+// known to carry it: by KICK's stamp, by their revision, or by the end of a request.
+func (e Evidence) returned(source deps.Source) []observation.Span {
+	spans := slices.Clone(e.Returned[source])
+	for i, span := range spans {
+		byTemplate := e.Rollout.Complete && e.allOfRevision() && (e.Carried.covers(source, span.Since) || e.hasRevised(source, span.Since))
+		if !span.Since.After(e.TrustedUntil) {
+			spans[i].Since = time.Time{}
+		} else if byTemplate || e.Judged.covers(source, span.Since) && !e.Rollout.Partial {
+			spans[i].Since = span.Since.Truncate(time.Second)
+		}
 	}
-	if e.Carried.covers(source, back.ContentAt) || e.hasRevised(source, back.ContentAt) {
-		return &observation.Return{Gaps: back.Gaps}
-	}
-	return back
+	return spans
 }
 
 // anyLacks reports whether some Pod that is not terminating may lack the change.

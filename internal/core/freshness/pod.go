@@ -9,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
 )
 
 // Pod is the evidence of one Pod that runs, or is going to. Its times are whole seconds on the API server's clock.
@@ -107,11 +108,13 @@ func (p *Pod) awaited(change change, fetches []deps.Reference) bool {
 	})
 }
 
-// undisturbed reports whether the Pod came with the content that has returned, and no reader has started since that content left.
+// undisturbed reports whether the Pod came in an earlier span of the content, and its readers have run since before that span ended.
 func (p *Pod) undisturbed(change change, arrived time.Time, fetches []deps.Reference) bool {
-	back := change.returned
-	return back != nil && !back.ContentAt.After(arrived) && !slices.ContainsFunc(fetches, func(fetch deps.Reference) bool {
-		last, running := p.Runs.lastStart(fetch.Readers)
-		return !change.judged && (!running || back.Missed(arrived, last.Add(time.Second)))
+	return slices.ContainsFunc(change.returned, func(span observation.Span) bool {
+		disturbed := func(fetch deps.Reference) bool {
+			last, running := p.Runs.lastStart(fetch.Readers)
+			return !running || last.Add(time.Second).After(span.Until)
+		}
+		return !span.Since.After(arrived) && p.ArrivedAt.Before(span.Until) && (change.judged || !slices.ContainsFunc(fetches, disturbed))
 	})
 }

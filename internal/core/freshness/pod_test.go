@@ -154,18 +154,17 @@ func TestAPodHasAwaitedAKeyThatItRequires(t *testing.T) {
 	})
 }
 
-func TestAPodThatRanThroughAGapCarriesTheContentThatReturned(t *testing.T) {
+func TestAPodThatRanThroughAnInterludeCarriesTheContentThatReturned(t *testing.T) {
 	back := func(contentAt time.Time) freshness.Evidence {
-		gaps := []observation.Gap{{From: at(10), Until: at(20)}}
-		return freshness.Evidence{Returned: map[deps.Source]*observation.Return{db: {ContentAt: contentAt, Gaps: gaps}}}
+		return freshness.Evidence{Returned: map[deps.Source][]observation.Span{db: {{Since: contentAt, Until: at(10)}}}}
 	}
 	checkGrounds(t, db, back(at(0)), map[string]groundCase{
 		"it has run since before":                   {requiring().runs("app", 9), freshness.Undisturbed},
 		"its init container had ended":              {requiring().initialized("app", 1, 0), freshness.Undisturbed},
 		"its init container had failed":             {requiring().initialized("app", 1, 1), freshness.Older},
-		"another container restarted in the gap":    {requiring().runs("app", 1).runs("log", 15), freshness.Undisturbed},
-		"it started in the gap":                     {requiring().runs("app", 10), freshness.Older},
-		"it started in the gap, by a clock behind":  {requiring().accepted(-60).runs("app", -45), freshness.Older},
+		"another container restarted in between":    {requiring().runs("app", 1).runs("log", 15), freshness.Undisturbed},
+		"it started in between":                     {requiring().runs("app", 10), freshness.Older},
+		"it started in between, by a clock behind":  {requiring().accepted(-60).runs("app", -45), freshness.Older},
 		"it started after, perhaps fetched earlier": {requiring().runs("app", 21), freshness.Older},
 		"the kubelet has reported no container":     {requiring(), freshness.Older},
 	})

@@ -38,7 +38,7 @@ func CertificateEnd(text []byte) time.Time {
 // CertificateUnread reports whether the source has a certificate and the record does not. Older releases wrote such records.
 func (r Record) CertificateUnread() bool {
 	key, _ := r.Keys.Of(corev1.TLSCertKey)
-	return key.Digest != nil && len(r.Certificates) == 0 && !r.Emptied()
+	return key.Digest != nil && len(r.Certificates) == 0 && !r.Emptied
 }
 
 // noteCertificate records the present certificate if it is new.

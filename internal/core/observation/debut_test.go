@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/observation"
 )
 
@@ -86,6 +88,42 @@ func TestASourceIsRebornOnceItHasReplacedAnImmutableOne(t *testing.T) {
 	} {
 		if got := tc.life.record.Reborn; got != tc.want {
 			t.Errorf("%s: reborn %t, want %t", name, got, tc.want)
+		}
+	}
+}
+
+func TestKeysReturnWhateverTheOtherKeysDo(t *testing.T) {
+	minute := func(n time.Duration) time.Time { return at(n * time.Minute) }
+	values := func(a, b string) map[string]string { return map[string]string{"a": a, "b": b} }
+	source := life{}.with(values("1", "1")).with(values("1", "2")).with(values("2", "2")).with(values("1", "2"))
+	rotated := life{}.with(values("1", "1")).with(values("2", "2")).with(values("1", "3"))
+	added := life{}.open("1").with(values("1", "1")).open("1")
+	second := minute(2).Add(time.Millisecond)
+	for name, tc := range map[string]struct {
+		life life
+		keys []string
+		want []observation.Span
+	}{
+		"one key":                      {source, []string{"a"}, []observation.Span{{Since: minute(1), Until: minute(3)}}},
+		"two keys":                     {source, []string{"a", "b"}, []observation.Span{{Since: second, Until: minute(3)}}},
+		"beside a key that moved on":   {rotated, []string{"a"}, []observation.Span{{Since: minute(1), Until: minute(2)}}},
+		"with the key that moved on":   {rotated, []string{"a", "b"}, nil},
+		"a key that came and went":     {added, []string{"b"}, []observation.Span{{Since: minute(1), Until: minute(2)}}},
+		"beside a key that never came": {rotated, []string{"a", "c"}, []observation.Span{{Since: minute(1), Until: minute(2)}}},
+	} {
+		if diff := cmp.Diff(tc.want, tc.life.record.Returned(deps.Reference{Keys: tc.keys}), cmpopts.EquateEmpty()); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+func TestOnlyASecretThatHadItsVitalKeysIsEmptied(t *testing.T) {
+	for before, want := range map[string]bool{"cert": true, "blank": false} {
+		record := life{}.with(map[string]string{"tls.crt": before, "ca.crt": "1"}).record
+		void := sight("9", "void", at(time.Hour))
+		void.Void, void.Vital, void.Keys = true, []string{"tls.crt"}, map[string][]byte{"tls.crt": []byte("blank"), "ca.crt": []byte("2")}
+		if next, _ := observation.Observe(record, void, at(time.Hour)); next.Emptied != want {
+			t.Errorf("after %s: emptied %t", before, next.Emptied)
 		}
 	}
 }

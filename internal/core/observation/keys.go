@@ -26,6 +26,8 @@ type KeyRecord struct {
 	ChangedAt time.Time
 	// Added is true while the key has its first value, and KICK has seen the source without the key.
 	Added bool
+	// Earlier are the last values before the present one.
+	Earlier Stints
 }
 
 // KeysOf sorts records by name. If a name is repeated, the first record wins.
@@ -48,20 +50,32 @@ func (k Keys) Of(name string) (KeyRecord, bool) {
 // unlisted stands for all keys that may have been removed while the source had too many to record. No real key has this name.
 const unlisted = ""
 
-// observe returns the keys after a change of the source at the given time.
-func (k Keys) observe(seen map[string][]byte, changedAt time.Time) Keys {
+// observe returns the keys after a change of the source. The former content lasted for the span before.
+func (k Keys) observe(seen map[string][]byte, before Span, changedAt time.Time) Keys {
 	if seen == nil {
 		return nil
 	}
 	next := k.begin(len(seen), changedAt)
 	for name, digest := range seen {
 		known, ok := k.Of(name)
-		if !ok || !bytes.Equal(known.Digest, digest) {
-			known = KeyRecord{Name: name, Digest: digest, ChangedAt: changedAt, Added: !ok && k.complete()}
+		if !ok {
+			known = KeyRecord{Name: name, ChangedAt: before.Since}
+		}
+		if !bytes.Equal(known.Digest, digest) {
+			known = known.replaced(digest, before.Until, changedAt)
+			known.Added = !ok && k.complete()
+		}
+		if k == nil { // The source had too many keys, so their former values are unknown.
+			known.Earlier = nil
 		}
 		next = append(next, known)
 	}
-	return KeysOf(append(next, k.without(seen, changedAt)...)...)
+	return KeysOf(append(next, k.without(seen, before.Until, changedAt)...)...)
+}
+
+// replaced returns the record after a change. A nil digest removes the key.
+func (r KeyRecord) replaced(digest []byte, left, changedAt time.Time) KeyRecord {
+	return KeyRecord{Name: r.Name, Digest: digest, ChangedAt: changedAt, Earlier: r.Earlier.ended(r.Digest, r.ChangedAt, left)}
 }
 
 // complete reports whether the records name every key that KICK has seen in the source.
@@ -80,11 +94,11 @@ func (k Keys) begin(seen int, changedAt time.Time) []KeyRecord {
 }
 
 // without returns the records of the keys that are missing from seen. Newly removed keys are dated changedAt.
-func (k Keys) without(seen map[string][]byte, changedAt time.Time) []KeyRecord {
+func (k Keys) without(seen map[string][]byte, left, changedAt time.Time) []KeyRecord {
 	gone := k.removed(seen)
 	for i := range gone {
 		if gone[i].Digest != nil {
-			gone[i] = KeyRecord{Name: gone[i].Name, ChangedAt: changedAt}
+			gone[i] = gone[i].replaced(nil, left, changedAt)
 		}
 	}
 	return gone
@@ -124,10 +138,14 @@ func (k Keys) rebase(seen map[string][]byte, changedAt time.Time, written bool) 
 		if written || known.ChangedAt.IsZero() {
 			known = KeyRecord{Name: name, ChangedAt: changedAt}
 		}
-		known.Digest = digest
+		known.Digest, known.Earlier = digest, known.Earlier.Redigested(known.Digest, digest)
 		next = append(next, known)
 	}
-	return KeysOf(append(next, k.without(seen, changedAt)...)...)
+	for _, gone := range k.without(seen, changedAt, changedAt) {
+		gone.Earlier = gone.Earlier.Redigested(nil, nil)
+		next = append(next, gone)
+	}
+	return KeysOf(next...)
 }
 
 // Consumed returns when the content that a reference consumes last changed, and the change time of each consumed key. Both
@@ -136,14 +154,6 @@ func (r Record) Consumed(reference deps.Reference) (changedAt time.Time, keys ma
 	if reference.Whole || r.Keys == nil {
 		return r.ChangedAt, nil
 	}
-	if changedAt, keys = r.keyChanges(reference); len(keys) == 0 {
-		return changedAt, keys
-	}
-	return instant.Latest(changedAt, r.gapEdge()), keys
-}
-
-// keyChanges is Consumed for a reference that names its keys, without regard to gaps.
-func (r Record) keyChanges(reference deps.Reference) (changedAt time.Time, keys map[string]time.Time) {
 	keys = map[string]time.Time{}
 	for _, name := range reference.Keys {
 		known, ok := r.Keys.Of(name)
@@ -156,6 +166,22 @@ func (r Record) keyChanges(reference deps.Reference) (changedAt time.Time, keys 
 		}
 	}
 	return changedAt, keys
+}
+
+// Returned lists the earlier spans in which a reference consumed the present content.
+func (r Record) Returned(reference deps.Reference) []Span {
+	if reference.Whole || r.Keys == nil {
+		return r.Earlier.of(r.Fingerprint)
+	}
+	spans := []Span{{}}
+	for _, name := range reference.Keys {
+		known, ok := r.Keys.Of(name)
+		if !ok {
+			known, _ = r.Keys.Of(unlisted)
+		}
+		spans = overlaps(spans, append(known.Earlier.of(known.Digest), Span{Since: known.ChangedAt}))
+	}
+	return slices.DeleteFunc(spans, func(span Span) bool { return span.Until.IsZero() })
 }
 
 // Lacks returns the first required key that the source does not have, empty for none.

@@ -3,6 +3,7 @@ package observation
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/fingerprint"
@@ -32,9 +33,12 @@ type Record struct {
 	Keys Keys
 	// Pending is true while the change may not have reached every consumer.
 	Pending bool
-	// Gaps are the last times in which a Secret was emptied. Their edges count as changes. With gaps, ContentAt dates the content.
-	Gaps      []Gap
-	ContentAt time.Time
+	// Earlier are the last contents before the present one.
+	Earlier Stints
+	// Emptied is true while a Secret that had content has none.
+	Emptied bool
+	// FirstSight is the date that KICK gave the content at its first read. It is zero in records from older versions of KICK.
+	FirstSight time.Time
 	// Certificates are the last values of the key tls.crt, oldest first.
 	Certificates []Certificate
 	// Immutable is true while the source is immutable.
@@ -55,8 +59,10 @@ type Sight struct {
 	KeyID       string
 	// Keys holds the digest of each value, nil if the source has too many keys.
 	Keys map[string][]byte
-	// Void is true for a Secret without keys. An empty ConfigMap is content like any other.
-	Void      bool
+	// Void is true for a Secret without content. An empty ConfigMap is content like any other.
+	Void bool
+	// Vital names the keys that make the content of such a Secret, nil for all.
+	Vital     []string
 	Immutable bool
 	// CertificateEndsAt is the end of the certificate under tls.crt, zero for none.
 	CertificateEndsAt time.Time
@@ -87,12 +93,19 @@ const implausible = time.Hour
 // MetaOnly that is the old record with the new version. The time now must come from the API server's clock.
 func Observe(record *Record, sight Sight, now time.Time) (Record, Result) {
 	next, result := compare(record, sight, now)
-	if !next.Emptied() {
+	if next.Emptied = sight.Void && record != nil && (record.Emptied || record.hadContent(sight, result)); !next.Emptied {
 		next.noteCertificate(sight.CertificateEndsAt)
 	}
 	next.Immutable = sight.Immutable
 	next.Reborn = record != nil && (record.Reborn || record.replacedImmutable(sight, next, result))
 	return next, result
+}
+
+// hadContent reports whether a void Secret had content before. A Secret may have blank keys for good, to hold only a CA.
+func (r *Record) hadContent(void Sight, result Result) bool {
+	return result == Relevant && (r.Keys == nil || slices.ContainsFunc(r.Keys, func(key KeyRecord) bool {
+		return (void.Vital == nil || slices.Contains(void.Vital, key.Name)) && !bytes.Equal(key.Digest, void.Keys[key.Name])
+	}))
 }
 
 // replacedImmutable reports whether an immutable source has got other content. The record may not know that the source was immutable:
@@ -110,19 +123,20 @@ func compare(record *Record, sight Sight, now time.Time) (Record, Result) {
 		known.LastWrite = time.Time{}
 		record = &known
 	}
-	emptied := sight.Void && record.hasContent()
-	if inGap := emptied || record.Emptied(); !inGap && (record.KeyID != sight.KeyID || record.Encoding != fingerprint.Encoding) {
+	if record.KeyID != sight.KeyID || record.Encoding != fingerprint.Encoding {
 		return rebase(*record, sight, now), Rebased
 	}
-	// Content that was digested under another key never equals the content that ends its gap.
 	next, changedAt := *record, changeTime(*record, sight.LastWrite, now)
-	next.ResourceVersion, next.KeyID, next.Encoding = sight.ResourceVersion, sight.KeyID, fingerprint.Encoding
-	next.LastWrite = instant.Latest(record.LastWrite, sight.LastWrite)
-	if emptied != record.Emptied() {
-		next.crossGap(changedAt)
-	}
-	if !emptied && !bytes.Equal(record.Fingerprint, sight.Fingerprint) {
-		next.replaceContent(sight, changedAt)
+	next.ResourceVersion, next.LastWrite = sight.ResourceVersion, instant.Latest(record.LastWrite, sight.LastWrite)
+	stillEmpty := len(record.Fingerprint) == 0 && record.Emptied && sight.Void // An older release has no fingerprint of the void.
+	if !stillEmpty && !bytes.Equal(record.Fingerprint, sight.Fingerprint) {
+		left := now.Truncate(Precision)
+		if sight.LastWrite.After(record.LastWrite) {
+			left = sight.LastWrite
+		}
+		next.Earlier = record.Earlier.ended(record.Fingerprint, record.ChangedAt, left)
+		next.Keys = record.Keys.observe(sight.Keys, Span{record.ChangedAt, left}, changedAt)
+		next.ChangedAt, next.Fingerprint, next.Pending = changedAt, sight.Fingerprint, true
 	}
 	switch {
 	case next.ChangedAt.Equal(changedAt):
@@ -134,17 +148,11 @@ func compare(record *Record, sight Sight, now time.Time) (Record, Result) {
 	}
 }
 
-func (r *Record) replaceContent(sight Sight, at time.Time) {
-	r.ChangedAt, r.Fingerprint, r.Keys, r.Pending = at, sight.Fingerprint, r.Keys.observe(sight.Keys, at), true
-	if len(r.Gaps) > 0 {
-		r.ContentAt = at
-	}
-}
-
 func baseline(sight Sight) Record {
 	return Record{
 		ResourceVersion: sight.ResourceVersion,
 		ChangedAt:       sight.LastWrite.Truncate(Precision),
+		FirstSight:      sight.LastWrite.Truncate(Precision),
 		LastWrite:       sight.LastWrite,
 		CreatedAt:       sight.CreatedAt,
 		Fingerprint:     sight.Fingerprint,
@@ -170,9 +178,9 @@ func rebase(record Record, sight Sight, now time.Time) Record {
 	}
 	next.Keys = record.Keys.rebase(sight.Keys, next.ChangedAt, written)
 	next.LastWrite, next.CreatedAt = instant.Latest(next.LastWrite, record.LastWrite), record.CreatedAt
-	next.Certificates, next.Gaps, next.ContentAt = record.Certificates, record.Gaps, record.ContentAt
-	if len(next.Gaps) > 0 && (written || next.ChangedAt.After(record.ChangedAt)) {
-		next.ContentAt = next.ChangedAt
+	next.Certificates, next.FirstSight = record.Certificates, record.FirstSight
+	if next.ChangedAt.Equal(record.ChangedAt) {
+		next.Earlier = record.Earlier.Redigested(record.Fingerprint, sight.Fingerprint)
 	}
 	return next
 }

@@ -23,6 +23,8 @@ type Policy struct {
 	Suspended bool
 	// DryRun is true for a policy that only says what it would restart.
 	DryRun bool
+	// Trusts is true if Pods count as fresh when KICK first meets them.
+	Trusts bool
 	// ByKey is true if only the keys that a workload consumes count.
 	ByKey bool
 	// Schedule says when restarts may run. An invalid schedule is closed.
@@ -73,6 +75,7 @@ func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.Error
 		Suspended:    spec.Suspend,
 		DryRun:       spec.DryRun,
 		Guard:        spec.Guard,
+		Trusts:       spec.Adoption == v1alpha1.AdoptionTrust,
 		ByKey:        spec.Discovery.Granularity == v1alpha1.GranularityKey,
 		workloads:    labels.Nothing(),
 		dependencies: labels.Nothing(),

@@ -102,6 +102,11 @@ func (s Scope) AdmitsSource(source labels.Labels) bool {
 	return s.any(func(p Policy) bool { return p.AdmitsSource(source) })
 }
 
+// Trusts reports whether every policy that manages the workload takes its Pods as fresh when KICK first meets them.
+func (s Scope) Trusts() bool {
+	return s.Managed() && !s.any(func(p Policy) bool { return !p.Trusts && !p.OnlyRestrains })
+}
+
 // ByKey reports whether only the consumed keys of a source with these labels count: every policy that admits it says so.
 func (s Scope) ByKey(source labels.Labels) bool {
 	return !s.any(func(p Policy) bool { return !p.ByKey && p.AdmitsSource(source) })

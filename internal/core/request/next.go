@@ -110,7 +110,7 @@ func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
 		return d.interrupt()
 	case assess.Draining:
 		return d.drain()
-	case assess.Fresh:
+	case assess.Fresh, assess.Adopted:
 		return d.endWell()
 	case assess.Paused:
 		return d.awaitResume()
@@ -143,7 +143,7 @@ func (d decision) retain() Step {
 		return d.endUnmanaged()
 	}
 	status := *d.before.DeepCopy()
-	status.ObservedGeneration = d.facts.RequestGeneration
+	status.ObservedGeneration, status.AdoptedAt = d.facts.RequestGeneration, d.adoptedAt()
 	for i := range status.Conditions {
 		status.Conditions[i].ObservedGeneration = d.facts.RequestGeneration
 	}

@@ -72,6 +72,7 @@ func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.
 	if d.Situation == assess.Stale {
 		status.Certificate = d.Certificate.DeepCopy()
 	}
+	status.AdoptedAt = d.adoptedAt()
 	if latest := d.Changes.Latest(); !latest.IsZero() {
 		status.LatestObservedDependencyChange = new(metav1.NewMicroTime(latest))
 	}
@@ -85,6 +86,13 @@ func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.
 	}
 	d.setState(&status, phase, reason, message)
 	return status
+}
+
+func (d decision) adoptedAt() *metav1.MicroTime {
+	if d.Adoption.At.IsZero() {
+		return nil
+	}
+	return new(metav1.NewMicroTime(d.Adoption.At))
 }
 
 func (d decision) setState(status *v1alpha1.KickRequestStatus, phase v1alpha1.Phase, reason, message string) {

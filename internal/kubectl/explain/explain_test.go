@@ -38,11 +38,12 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 		Settings:  request.Settings{TTL: time.Hour},
 		Standings: map[deps.Source]explain.SourceState{},
 	}
-	in.References = []deps.Reference{
+	references := []deps.Reference{
 		{Source: config, Whole: true, Readers: []deps.Reader{{Container: "app", Channel: deps.Volume}}},
 		{Source: db, Keys: []string{"password"}, Readers: []deps.Reader{{Container: "app"}}},
 	}
 	in.Facts = assess.Facts{
+		References: references,
 		Observed: assess.Observed{
 			Changes: freshness.Changes{db: at(0), config: at(-7200)},
 			Keys:    map[deps.Source]map[string]time.Time{db: {"password": at(0)}},
@@ -53,8 +54,8 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 			CreatedAt: at(-3600), Rollout: rollout.State{Complete: true}, RevisionRead: true, PodsRead: true,
 			Revision: &rollout.Revision{Name: "web-1", CreatedAt: at(-1800)},
 			Pods: []freshness.Pod{
-				{Name: "web-1-a", Fetches: in.References, CreatedAt: at(-1790), ArrivedAt: at(-1790)},
-				{Name: "web-1-b", Fetches: in.References, CreatedAt: at(30), ArrivedAt: at(30)},
+				{Name: "web-1-a", Fetches: references, CreatedAt: at(-1790), ArrivedAt: at(-1790)},
+				{Name: "web-1-b", Fetches: references, CreatedAt: at(30), ArrivedAt: at(30)},
 			},
 		},
 	}
@@ -130,6 +131,13 @@ var situations = map[string]struct {
 	"recreated-immutable": {situation(func(in *explain.Input) {
 		in.Facts.Reborn, in.Facts.Evidence.Pods = []deps.Source{db}, in.Facts.Evidence.Pods[1:]
 	}, asked), explain.ActionNothing, "but Pods may have old content of the Secret db"},
+	"injected": {situation(func(in *explain.Input) {
+		in.Facts.Evidence.Pods = in.Facts.Evidence.Pods[1:]
+		in.Facts.Evidence.Pods[0].Fetches = append([]deps.Reference{
+			{Source: deps.Source{Kind: v1alpha1.Secret, Name: "mesh"}}, {Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}},
+		}, in.Facts.References...)
+	}), explain.ActionNothing, "only the Pods name it"},
+	"trusted":     {situation(manage(v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}), asked), explain.ActionNothing, "adoption: Trust"},
 	"not-managed": {situation(manage()), explain.ActionNothing, "none selects the workload"},
 	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), asked), explain.ActionWait, "a (suspended)"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {
@@ -152,7 +160,7 @@ var situations = map[string]struct {
 	"missing": {situation(func(in *explain.Input) {
 		in.Facts.Missing = []string{"the Secret tls"}
 		tls := deps.Source{Kind: v1alpha1.Secret, Name: "tls"}
-		in.References = append(in.References, deps.Reference{Source: tls, Required: true, Readers: []deps.Reader{{}}})
+		in.Facts.References = append(in.Facts.References, deps.Reference{Source: tls, Required: true, Readers: []deps.Reader{{}}})
 		in.Standings[tls] = explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and new Pods do not start without it"}
 	}, asked), explain.ActionWait, "MissingSource"},
 	"rolling-out": {situation(func(in *explain.Input) {
@@ -163,7 +171,7 @@ var situations = map[string]struct {
 		stamp := at(-1801).Format(time.RFC3339Nano)
 		in.Facts.Stamp = stamp
 		in.Facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
-		in.Facts.Evidence.Pods = []freshness.Pod{{Name: "web-1-a", Fetches: in.References, CreatedAt: at(-1790), ArrivedAt: at(-1790)}}
+		in.Facts.Evidence.Pods = []freshness.Pod{{Name: "web-1-a", Fetches: in.Facts.References, CreatedAt: at(-1790), ArrivedAt: at(-1790)}}
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseFailed, Conditions: stored.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
 			CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Covers: []v1alpha1.SourceChange{

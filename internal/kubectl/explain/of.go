@@ -27,8 +27,6 @@ type Input struct {
 	// Request of the workload, nil for none.
 	Request *v1alpha1.KickRequest
 	Facts   assess.Facts
-	// References are the sources that the Pod template consumes.
-	References []deps.Reference
 	// Standings holds the sources that need an explanation. All others count.
 	Standings map[deps.Source]SourceState
 	// Unseen lists what the plugin could not read.
@@ -78,6 +76,12 @@ func Of(in Input) Report {
 		r.LatestChange = &latest
 	}
 	r.Verdict = verdictOf(in, explanation.Review)
+	r.FirstSight = explanation.OnFirstSights()
+	for _, source := range explanation.Unfollowed {
+		r.Sources = append(r.Sources, Source{
+			Name: source.String(), Standing: NotCovered, Detail: "only the Pods name it, not the template; KICK does not follow it",
+		})
+	}
 	r.Gate = linksOf(in, explanation)
 	r.Decision = decisionOf(in, explanation)
 	return r
@@ -119,7 +123,7 @@ func rolloutOf(state rollout.State) string {
 
 func sourcesOf(in Input) []Source {
 	var sources []Source
-	for _, reference := range in.References {
+	for _, reference := range in.Facts.References {
 		source := Source{
 			Name: reference.String(), Standing: Counts, ReadBy: readBy(reference), Writers: in.Facts.Writers[reference.Source],
 		}
@@ -176,6 +180,8 @@ func proofText(line freshness.Line) string {
 		return "carried: KICK issued the present restartedAt for the state up to " + stamp(line.Bound)
 	case freshness.ByRevision:
 		return "carried: the revision that all Pods have is no older; it was made at " + stamp(line.Bound)
+	case freshness.ByTrust:
+		return "taken as carried: the policies have adoption: Trust, and KICK met the workload or the source later"
 	case freshness.ByPods:
 		if len(line.Readings) == 0 {
 			return "carried: no Pod reads it"
@@ -244,6 +250,8 @@ func carriedVerdict(in Input, review assess.Review) Verdict {
 		return Verdict{Stale, staying + "old ones are still shutting down: " + strings.Join(review.Leaving.Pods, ", ")}
 	case len(review.Except.Overdue) > 0:
 		return Verdict{Stale, staying + "it is not known whether old ones still run: " + strings.Join(review.Except.Overdue, ", ")}
+	case len(review.Changes) == 0:
+		return Verdict{Fresh, review.Sentence()}
 	case review.Except.Any():
 		return Verdict{Undecided, review.Sentence()}
 	case toRead(in) != "":
@@ -251,6 +259,9 @@ func carriedVerdict(in Input, review assess.Review) Verdict {
 	case len(review.Brings) > 0:
 		return Verdict{Undecided, "no Pod lacks a change, but one came after the template of a rollout that is not complete"}
 	default:
+		if len(review.Unfollowed) > 0 {
+			return Verdict{Fresh, "every running Pod carries the last change of each source that KICK follows"}
+		}
 		return Verdict{Fresh, "every running Pod carries the last change of each source it reads"}
 	}
 }
@@ -309,7 +320,7 @@ func toRead(in Input) string {
 	if len(in.Facts.Unread) > 0 {
 		return "KICK is about to read " + strings.Join(in.Facts.Unread, ", ")
 	}
-	for _, reference := range in.References {
+	for _, reference := range in.Facts.References {
 		// Without the ledger, no source has this standing.
 		if in.Standings[reference.Source].Standing == Unobserved {
 			return fmt.Sprintf("KICK has yet to read the %s %s for the first time", reference.Kind, reference.Name)

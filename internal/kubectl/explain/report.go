@@ -26,8 +26,10 @@ type Report struct {
 	// LatestChange of any source that counts.
 	LatestChange *time.Time `json:"latestChange,omitempty"`
 	Verdict      Verdict    `json:"verdict"`
-	Gate         []Link     `json:"gate,omitempty"`
-	Decision     Decision   `json:"decision"`
+	// FirstSight is true if the Pods are stale only by the dates of content that KICK found, and did not see change.
+	FirstSight bool     `json:"firstSight,omitempty"`
+	Gate       []Link   `json:"gate,omitempty"`
+	Decision   Decision `json:"decision"`
 	// History lists the last restarts, newest first.
 	History []v1alpha1.RestartRecord `json:"history,omitempty"`
 	// Unseen lists what the plugin could not read, and how that limits the report.

@@ -42,7 +42,7 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	blind := r.noteMissingLedger(gathered, known.fromRequest)
 	return explain.Input{
 		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
-		Settings: Settings(i.installed), Request: present, Facts: gathered, References: target.References(),
+		Settings: Settings(i.installed), Request: present, Facts: gathered,
 		Standings: sources.bySource, Unseen: r.notes, Blind: blind, Guessed: sources.guessed,
 	}, nil
 }

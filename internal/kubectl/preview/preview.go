@@ -60,6 +60,8 @@ type Workload struct {
 	// Others are the policies that select it, too.
 	Others  []string        `json:"others,omitempty"`
 	Verdict explain.Verdict `json:"verdict"`
+	// FirstSight is true if the verdict rests only on the dates of content that KICK has not seen change.
+	FirstSight bool `json:"firstSight,omitempty"`
 	// Decision is what KICK would do at once.
 	Decision explain.Decision `json:"decision"`
 	// Warning says what may keep its restart from completing.
@@ -169,14 +171,29 @@ func (r Report) writeWorkloads(w *text.Writer) {
 	for _, name := range r.Released {
 		w.Line("No longer managed by it: %s", name)
 	}
+	if !r.OnlyRestrains {
+		r.writeRestarts(w)
+	}
+}
+
+// writeRestarts counts the restarts that the policy would cause, and names those that may be needless.
+func (r Report) writeRestarts(w *text.Writer) {
 	stale := 0
+	var unseen []string
 	for _, workload := range r.Workloads {
-		if workload.needsRestart() {
-			stale++
+		if !workload.needsRestart() {
+			continue
+		}
+		if stale++; workload.FirstSight {
+			unseen = append(unseen, workload.Name)
 		}
 	}
-	if stale > 0 && !r.OnlyRestrains {
+	if stale > 0 {
 		w.Line("\nWorkloads whose Pods do not provably carry the content of their sources: %d. Each would be restarted once.", stale)
+	}
+	if len(unseen) > 0 {
+		w.Line("These restarts rest on a first sight alone: %s.", strings.Join(unseen, ", "))
+		w.Line("KICK knows only when their sources were last written, perhaps just a label. If the Pods are fresh, set spec.adoption: Trust.")
 	}
 }
 

@@ -79,6 +79,13 @@ spec:
             description: spec selects namespaces and says when their workloads may
               restart.
             properties:
+              adoption:
+                description: adoption is as in a KickPolicy. Without discovery it
+                  has no effect.
+                enum:
+                - Restart
+                - Trust
+                type: string
               discovery:
                 description: |-
                   discovery selects the workloads to manage in each of the namespaces. Without it the policy manages nothing, and restrains

@@ -192,6 +192,12 @@ spec:
           status:
             description: status is written by KICK alone.
             properties:
+              adoptedAt:
+                description: |-
+                  adoptedAt is when KICK met the workload under policies with adoption Trust. Earlier changes restart nothing. The request stays
+                  for as long as it has this field.
+                format: date-time
+                type: string
               causes:
                 description: causes lists the changes the request is about, newest
                   first, at most 16.

@@ -21,7 +21,7 @@ func minuteByMinute(values ...string) (record *Record) {
 	return record
 }
 
-func TestARecordKeepsTheContentOfAnEmptiedSecret(t *testing.T) {
+func TestARecordKnowsContentThatReturns(t *testing.T) {
 	for name, tc := range map[string]struct {
 		values            []string
 		emptied, returned bool
@@ -33,12 +33,15 @@ func TestARecordKeepsTheContentOfAnEmptiedSecret(t *testing.T) {
 		"equal content returns":     {[]string{"a", "", "a"}, false, true, 1},
 		"other content returns":     {[]string{"a", "", "b"}, false, false, 2},
 		"changed after the return":  {[]string{"a", "", "a", "b"}, false, false, 2},
+		"an edit taken back":        {[]string{"a", "b", "a"}, false, true, 3},
+		"rolled back over three":    {[]string{"a", "b", "c", "d", "a"}, false, true, 5},
+		"from too far back":         {[]string{"a", "b", "c", "d", "e", "f", "g", "a"}, false, false, 8},
 		"renewed many times":        {[]string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}, false, false, maxCertificates},
 	} {
 		t.Run(name, func(t *testing.T) {
 			record := minuteByMinute(tc.values...)
 			for _, reference := range []deps.Reference{{Whole: true}, {Keys: []string{"tls.crt"}}} {
-				if record.Emptied() != tc.emptied || (record.Returned(reference) != nil) != tc.returned || len(record.Certificates) != tc.certificates {
+				if record.Emptied != tc.emptied || (len(record.Returned(reference)) > 0) != tc.returned || len(record.Certificates) != tc.certificates {
 					t.Errorf("for %+v the record is %+v", reference, record)
 				}
 			}

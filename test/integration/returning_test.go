@@ -1,0 +1,119 @@
+//go:build cluster
+
+package integration
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/testbed"
+)
+
+var _ = Describe("Content that returns", func() {
+	It("restarts only the Pods that saw the interlude", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source := secret(namespace, "db", "one")
+		calm, grown := deployment(namespace, "calm", envFromSecret("db")), deployment(namespace, "grown", envFromSecret("db"))
+		adopted(ctx, namespace, source, calm, grown)
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
+		nextSecond()
+		rewrite(ctx, source, "two")
+		reached(ctx, v1alpha1.PhaseWaitingForGate, calm, grown)
+		scale(ctx, grown, 3)
+		rolledOut(ctx, grown)
+		rewrite(ctx, source, "one")
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, calm)
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
+		reached(ctx, v1alpha1.PhaseSucceeded, grown)
+		shows(ctx, "wait", "deploy/calm", "-n", namespace, "--timeout", patience.String(), "--strict")
+		restarted(ctx, 0, calm)
+		restarted(ctx, 1, grown)
+	}, NodeTimeout(patience*2))
+
+	It("restarts nothing after a TLS Secret was blanked", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		pair := func(value string) map[string][]byte {
+			return map[string][]byte{"tls.crt": []byte(value), "tls.key": []byte(value), "ca.crt": []byte("ca")}
+		}
+		source := &corev1.Secret{ObjectMeta: metadata(namespace, "tls"), Type: corev1.SecretTypeTLS, Data: pair("one")}
+		w := deployment(namespace, "web", secretVolume("tls"))
+		adopted(ctx, namespace, source, w)
+		nextSecond()
+		change(ctx, source, func(s *corev1.Secret) { s.Data = pair("") })
+		says(ctx, w, v1alpha1.PhaseWaitingForGate, "emptied Secret tls")
+		change(ctx, source, func(s *corev1.Secret) { s.Data = pair("one") })
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		restarted(ctx, 0, w)
+	}, NodeTimeout(patience*2))
+
+	It("leaves the old Pods alone when real Helm rolls a failed upgrade back", func(ctx SpecContext) {
+		namespace, chart := newNamespace(ctx), GinkgoT().TempDir()
+		w := deployment(namespace, "web", envFromConfigMap("settings"), podLabel(testbed.LabelNeverReady, "BROKEN"))
+		Expect(os.Mkdir(filepath.Join(chart, "templates"), 0o700)).To(Succeed())
+		for name, text := range map[string]string{
+			"Chart.yaml":              "{apiVersion: v2, name: web, version: 1.0.0}",
+			"templates/settings.yaml": "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {broken: '{{ .Values.broken }}'}}",
+			"templates/web.yaml":      strings.Replace(templated(w), `"BROKEN"`, `"{{ .Values.broken }}"`, 1),
+		} {
+			Expect(os.WriteFile(filepath.Join(chart, name), []byte(text), 0o600)).To(Succeed())
+		}
+		upgrade := func(arguments ...string) error {
+			_, err := bed.Helm(ctx, append([]string{"upgrade", "--install", "web", chart, "-n", namespace, "--wait"}, arguments...)...)
+			return err
+		}
+		Expect(upgrade("--set", "broken=false")).To(Succeed())
+		adopted(ctx, namespace)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
+			p.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: 5 * time.Second}
+		})
+		healthy := podsOf(ctx, w)[0].UID
+		nextSecond()
+		Expect(upgrade("--set", "broken=true", "--rollback-on-failure", "--timeout", "8s")).NotTo(Succeed())
+		shows(ctx, "wait", "deploy/web", "-n", namespace, "--timeout", patience.String())
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		Expect(stampOf(ctx, w)).To(BeEmpty())
+		Expect(podsOf(ctx, w)).To(ContainElement(HaveField("UID", healthy)))
+	}, NodeTimeout(patience*3))
+})
+
+// templated is a Deployment as a file of a chart.
+func templated(w *appsv1.Deployment) string {
+	GinkgoHelper()
+	typed := w.DeepCopy()
+	typed.APIVersion, typed.Kind = "apps/v1", "Deployment"
+	text, err := json.Marshal(typed)
+	Expect(err).NotTo(HaveOccurred())
+	return string(text)
+}
+
+var _ = Describe("Adoption on trust", func() {
+	It("spares what runs, as the preview advises, and acts on the next change", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source, w := secret(namespace, "db", "one"), deployment(namespace, "web", envFromSecret("db"))
+		create(ctx, source, w)
+		rolledOut(ctx, w)
+		nextSecond()
+		rewrite(ctx, source, "two")
+		policy := everything(namespace)
+		Expect(shows(ctx, "preview", "-n", namespace, "-f", manifest(policy))).
+			To(And(ContainSubstring("first sight alone: deployment/web"), ContainSubstring("spec.adoption: Trust")))
+
+		policy.Spec.Adoption = v1alpha1.AdoptionTrust
+		create(ctx, policy)
+		says(ctx, w, v1alpha1.PhaseNoLongerRequired, "adoption: Trust")
+		restarted(ctx, 0, w)
+		rewrite(ctx, source, "three")
+		reached(ctx, v1alpha1.PhaseSucceeded, w)
+		restarted(ctx, 1, w)
+	}, NodeTimeout(patience*2))
+})
