@@ -714,6 +714,8 @@ metadata:
     app.kubernetes.io/name: kick
     app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
+  annotations:
+    admissions.enforcer/disabled: "true"
 webhooks:
 - clientConfig:
     service:
@@ -801,6 +803,8 @@ metadata:
     app.kubernetes.io/name: kick
     app.kubernetes.io/version: v0.1.0
     helm.sh/chart: kick-0.1.0
+  annotations:
+    admissions.enforcer/disabled: "true"
 webhooks:
 - clientConfig:
     service:

@@ -48,6 +48,7 @@ func newRequest(target *workload.Workload) *v1alpha1.KickRequest {
 	return &v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: name.Namespace, Name: name.Name, OwnerReferences: []metav1.OwnerReference{target.OwnerReference()},
+			Labels: request.Labels(),
 		},
 		Spec: v1alpha1.KickRequestSpec{TargetRef: target.TargetRef()},
 	}

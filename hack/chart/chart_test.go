@@ -237,7 +237,7 @@ metadata:
   name: {{ include "kick.fullname" . | quote }}
   labels:
     {{- include "kick.labels" . | nindent 4 }}
-  {{- with include "kick.webhookCAAnnotation" . }}{{ nindent 2 . }}{{ end }}
+  {{- include "kick.webhookAnnotations" . | nindent 2 }}
 webhooks:
 - clientConfig:
     service:
@@ -254,6 +254,7 @@ webhooks:
   namespaceSelector:
     matchExpressions:
     {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+    {{- with include "kick.enforcedTerms" (list . "ValidatingWebhookConfiguration" "other.kick.dev") }}{{ nindent 4 . }}{{ end }}
   {{- end }}
 - clientConfig:
     service:
@@ -289,6 +290,7 @@ webhooks:
       - {{ . | quote }}
       {{- end }}
     {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+    {{- with include "kick.enforcedTerms" (list . "ValidatingWebhookConfiguration" "guard.kick.dev") }}{{ nindent 4 . }}{{ end }}
   failurePolicy: {{ .Values.webhook.guard.failurePolicy }}
 {{- end }}
 `
@@ -387,7 +389,7 @@ func TestInputThatTheChartCannotExpressIsAnError(t *testing.T) {
 }
 
 func TestASelectorOfNamespacesThatTheChartCannotAddToIsAnError(t *testing.T) {
-	_, err := namespaces(&metav1.LabelSelector{MatchLabels: map[string]string{"team": "shop"}})
+	_, err := namespaces("Kind", "name", &metav1.LabelSelector{MatchLabels: map[string]string{"team": "shop"}})
 	if err == nil || !strings.Contains(err.Error(), "matchLabels") {
 		t.Errorf("error is %v, want one about matchLabels", err)
 	}

@@ -44,7 +44,7 @@ func webhook(o object) (string, []document, error) {
 			return "", nil, fmt.Errorf("webhook %v: no clientConfig.service.path", hook["name"])
 		}
 		delete(hook, "clientConfig")
-		rest, err := conditioned(hook)
+		rest, err := conditioned(dig[string](o, "kind"), hook)
 		if err != nil {
 			return "", nil, err
 		}
@@ -61,7 +61,7 @@ func webhook(o object) (string, []document, error) {
 		apiVersion: dig[string](o, "apiVersion"),
 		kind:       dig[string](o, "kind"),
 		name:       `{{ include "kick.fullname" . | quote }}`,
-		metadata:   `  {{- with include "kick.webhookCAAnnotation" . }}{{ nindent 2 . }}{{ end }}` + "\n",
+		metadata:   `  {{- include "kick.webhookAnnotations" . | nindent 2 }}` + "\n",
 		when:       ".Values.webhook.enabled",
 		body:       body.String(),
 	}}, nil
@@ -77,7 +77,7 @@ const (
 
 // conditioned writes a webhook with the settings that markers cannot express: match conditions, namespaces, and the
 // guard's failure policy.
-func conditioned(hook object) (string, error) {
+func conditioned(kind string, hook object) (string, error) {
 	name := dig[string](hook, "name")
 	if conditions := registration.MatchConditions(name, someAccount); conditions != nil {
 		hook["matchConditions"] = conditions
@@ -89,7 +89,7 @@ func conditioned(hook object) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	where, err := namespaces(registration.NamespaceSelector(name, someNamespace, someExcluded))
+	where, err := namespaces(kind, name, registration.NamespaceSelector(name, someNamespace, someExcluded))
 	text += where
 	if name == registration.Guard {
 		text += "failurePolicy: {{ .Values.webhook.guard.failurePolicy }}\n"
@@ -105,13 +105,14 @@ func conditioned(hook object) (string, error) {
 const watchedOnly = `  {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}` + "\n"
 
 // namespaces writes which namespaces a webhook is called for, beside the values.
-func namespaces(selector *metav1.LabelSelector) (string, error) {
+func namespaces(kind, name string, selector *metav1.LabelSelector) (string, error) {
+	more := watchedOnly + fmt.Sprintf(`  {{- with include "kick.enforcedTerms" (list . %q %q) }}{{ nindent 4 . }}{{ end }}`+"\n", kind, name)
 	if selector == nil {
-		return "{{- if .Values.watchNamespaces }}\nnamespaceSelector:\n  matchExpressions:\n" + watchedOnly + "{{- end }}\n", nil
+		return "{{- if .Values.watchNamespaces }}\nnamespaceSelector:\n  matchExpressions:\n" + more + "{{- end }}\n", nil
 	}
 	if len(selector.MatchLabels) > 0 {
 		return "", errors.New("a selector of namespaces by matchLabels: the chart only adds to matchExpressions")
 	}
 	text, err := marshal(object{"namespaceSelector": selector})
-	return text + watchedOnly, err
+	return text + more, err
 }

@@ -31,7 +31,7 @@ func TestEitherTheManagerOrCertManagerIssuesTheCertificate(t *testing.T) {
 				"the flag is set":           slices.Contains(pod.Containers[0].Args, "--webhook-cert-secret=kick-webhook-tls"),
 				"the rights are granted":    slices.ContainsFunc(all, func(o runtime.Object) bool { return metaOf(t, o).GetName() == "kick-certificate" }),
 				"nothing is mounted":        len(pod.Volumes)+len(pod.Containers[0].VolumeMounts) == 0,
-				"no CA is injected":         len(registration(t, all).Annotations) == 0,
+				"no CA is injected":         registration(t, all).Annotations["cert-manager.io/inject-ca-from"] == "",
 				"cert-manager is not asked": !slices.ContainsFunc(all, isCertManagers),
 			} {
 				if got != tc.selfSigned {

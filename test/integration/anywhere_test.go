@@ -37,6 +37,26 @@ func changingHands() {
 		}
 	}, NodeTimeout(patience*5))
 
+	It("upgrades as documented although others own fields of the registrations", func(ctx SpecContext) {
+		home, namespace := newNamespace(ctx), newNamespace(ctx)
+		install(ctx, home, chart, "replicas: 1")
+		plain := []string{"upgrade", release, chart, "--namespace", home, "--reset-then-reuse-values", "--wait", "--timeout", "3m"}
+		for _, kind := range []string{"mutating", "validating"} {
+			registration := kind + "webhookconfiguration/" + release
+			Expect(kubectl(ctx, "get", registration, "--output=yaml")).To(ContainSubstring(`admissions.enforcer/disabled: "true"`))
+			kubectl(ctx, "patch", registration, "--field-manager=admissionsenforcer", "--type=json", "--patch", `[{"op": "add",
+				"path": "/webhooks/0/namespaceSelector/matchExpressions/-", "value": {"key": "control-plane", "operator": "DoesNotExist"}}]`)
+		}
+		helm(ctx, plain...)
+
+		own, managers, issued := ownCertificate(ctx, home), "certManager: {use: Never}\n", "certManager: {use: Always}\n"
+		const noSecret = "webhook: {existingSecret: '', caBundle: '', guard: {excludedNamespaces: [other]}}"
+		for _, values := range []string{own, managers + noSecret, issued + noSecret, managers + noSecret, own, issued + noSecret} {
+			helm(ctx, append(plain, "--server-side=true", "--force-conflicts", "--values", rawManifest(values))...)
+			Eventually(func() error { return k8s.Create(ctx, everything(namespace), client.DryRunAll) }).WithContext(ctx).Should(Succeed(), values)
+		}
+	}, NodeTimeout(patience*5))
+
 	DescribeTable("moves to Helm and back", longStory, func(ctx SpecContext, use string, manifests func(context.Context) string) {
 		from := manifests(ctx)
 		uninstallCRDs(ctx)

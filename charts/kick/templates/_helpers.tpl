@@ -117,14 +117,36 @@ Differs from cert-manager's Secret, because old and new Pods run side by side wh
 {{- end -}}
 
 {{/*
-Makes the API server trust the webhook. cert-manager injects its CA into the registration.
-For an existing Secret, the chart writes the CA there itself.
+The first annotation keeps AKS from editing the registration. The second has cert-manager inject
+its CA there. For an existing Secret, the chart writes the CA itself.
 */}}
-{{- define "kick.webhookCAAnnotation" -}}
-{{- if include "kick.usesCertManager" . -}}
+{{- define "kick.webhookAnnotations" -}}
 annotations:
+  admissions.enforcer/disabled: "true"
+  {{- if include "kick.usesCertManager" . }}
   cert-manager.io/inject-ca-from: {{ include "kick.namespace" . }}/{{ include "kick.webhookCertificateName" . }}
+  {{- end }}
 {{- end -}}
+
+{{/*
+The terms that AKS has already added to the namespaceSelector of a webhook. AKS owns the whole selector
+then, and a server-side apply without them conflicts. Takes the context, the kind and the webhook's name.
+*/}}
+{{- define "kick.enforcedTerms" -}}
+{{- $live := lookup "admissionregistration.k8s.io/v1" (index . 1) "" (include "kick.fullname" (first .)) -}}
+{{- $enforced := false -}}
+{{- range dig "metadata" "managedFields" list $live -}}
+{{- $enforced = or $enforced (eq .manager "admissionsenforcer") -}}
+{{- end -}}
+{{- $terms := list -}}
+{{- range $hook := ternary (dig "webhooks" list $live) list $enforced -}}
+{{- range dig "namespaceSelector" "matchExpressions" list $hook -}}
+{{- if and (eq $hook.name (last $)) (ne .key "kubernetes.io/metadata.name") -}}
+{{- $terms = append $terms . -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- with $terms }}{{ toYaml . }}{{ end -}}
 {{- end -}}
 
 {{- define "kick.webhookCABundle" -}}

@@ -25,3 +25,6 @@ func Name(kind v1alpha1.WorkloadKind, workload string) string {
 	kept := strings.TrimRight(name[:maxNameLength-hashLength-1], ".-")
 	return kept + "-" + hex.EncodeToString(sum[:])[:hashLength]
 }
+
+// Labels are the labels of a new request. Velero leaves it out of backups, because a restore gives its workload another UID.
+func Labels() map[string]string { return map[string]string{"velero.io/exclude-from-backup": "true"} }

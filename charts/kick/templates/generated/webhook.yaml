@@ -7,7 +7,7 @@ metadata:
   name: {{ include "kick.fullname" . | quote }}
   labels:
     {{- include "kick.labels" . | nindent 4 }}
-  {{- with include "kick.webhookCAAnnotation" . }}{{ nindent 2 . }}{{ end }}
+  {{- include "kick.webhookAnnotations" . | nindent 2 }}
 webhooks:
 - clientConfig:
     service:
@@ -55,6 +55,7 @@ webhooks:
       - {{ . | quote }}
       {{- end }}
     {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+    {{- with include "kick.enforcedTerms" (list . "MutatingWebhookConfiguration" "redirect.kick.dev") }}{{ nindent 4 . }}{{ end }}
 - clientConfig:
     service:
       name: {{ include "kick.webhookServiceName" . }}
@@ -86,6 +87,7 @@ webhooks:
   namespaceSelector:
     matchExpressions:
     {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+    {{- with include "kick.enforcedTerms" (list . "MutatingWebhookConfiguration" "sources.kick.dev") }}{{ nindent 4 . }}{{ end }}
   {{- end }}
 {{- end }}
 {{- if .Values.webhook.enabled }}
@@ -96,7 +98,7 @@ metadata:
   name: {{ include "kick.fullname" . | quote }}
   labels:
     {{- include "kick.labels" . | nindent 4 }}
-  {{- with include "kick.webhookCAAnnotation" . }}{{ nindent 2 . }}{{ end }}
+  {{- include "kick.webhookAnnotations" . | nindent 2 }}
 webhooks:
 - clientConfig:
     service:
@@ -146,6 +148,7 @@ webhooks:
       - {{ . | quote }}
       {{- end }}
     {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+    {{- with include "kick.enforcedTerms" (list . "ValidatingWebhookConfiguration" "guard.kick.dev") }}{{ nindent 4 . }}{{ end }}
   failurePolicy: {{ .Values.webhook.guard.failurePolicy }}
 - clientConfig:
     service:
@@ -184,6 +187,7 @@ webhooks:
   namespaceSelector:
     matchExpressions:
     {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+    {{- with include "kick.enforcedTerms" (list . "ValidatingWebhookConfiguration" "kickpolicy.kick.dev") }}{{ nindent 4 . }}{{ end }}
   {{- end }}
 - clientConfig:
     service:
@@ -218,6 +222,7 @@ webhooks:
   namespaceSelector:
     matchExpressions:
     {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+    {{- with include "kick.enforcedTerms" (list . "ValidatingWebhookConfiguration" "kickrequest.kick.dev") }}{{ nindent 4 . }}{{ end }}
   {{- end }}
 - clientConfig:
     service:
@@ -264,4 +269,5 @@ webhooks:
       - {{ . | quote }}
       {{- end }}
     {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}{{ end }}
+    {{- with include "kick.enforcedTerms" (list . "ValidatingWebhookConfiguration" "rollback.kick.dev") }}{{ nindent 4 . }}{{ end }}
 {{- end }}
