@@ -165,6 +165,7 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 		Sources: &source.Reader{Cache: options.Sources, Live: cluster.Live},
 		Workloads: &workload.Client{
 			Cache: cluster.Client, Live: cluster.Live, Writer: cluster.Client, Namespaced: options.WatchNamespaces != nil,
+			SigningKey: func() []byte { return store.Key().Secret },
 		},
 	}
 	c := &Controllers{Ledger: store, Flusher: ledger.NewFlusher(store, cluster.Clock)}

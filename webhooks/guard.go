@@ -16,6 +16,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/webhooks/registration"
@@ -39,6 +40,8 @@ type guard struct {
 	decoder admission.Decoder
 	// scopes reads policies from the cache, and revisions from the API server.
 	scopes *facts.Scopes
+	// ledger has the key of the signatures.
+	ledger ledger.Follower
 	clock  Clock
 	// account is the user name of KICK's own service account.
 	account string
@@ -61,7 +64,7 @@ func (g *guard) Handle(ctx context.Context, request admission.Request) admission
 	return g.review(ctx, request, func(decision verdict, _ *edit) admission.Response { return answer(decision, request) })
 }
 
-// review judges a write and passes the verdict to respond. The edit is nil unless the deciding policy redirects.
+// review judges a write and passes the verdict to respond. The edit may be nil for a write that is allowed.
 func (g *guard) review(ctx context.Context, request admission.Request, respond func(verdict, *edit) admission.Response) admission.Response {
 	if request.Operation != admissionv1.Update || request.SubResource != "" {
 		return admission.Allowed("")
@@ -82,22 +85,22 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
-	var change *edit
-	if deciding, _ := policy.Strictest(judged.guards); deciding.Guard == v1alpha1.GuardRedirect {
-		if change, err = decodeEdit(request, stampAnnotation(old, updated)); err != nil {
-			return admission.Errored(http.StatusBadRequest, err)
-		}
-		judged.rolls, judged.declared = change.rolls(), change.declared()
-	}
 	decision := judge(judged)
+	if decision.effect == allow {
+		return respond(decision, nil)
+	}
+	change, err := decodeEdit(request, stampAnnotation(old, updated))
+	if err != nil {
+		return admission.Errored(http.StatusBadRequest, err)
+	}
+	judged.rolls, judged.declared = change.rolls(), change.declared()
 	if decision.effect == readHistory {
-		if judged.history, err = g.history(ctx, request, stampAnnotation(old, updated)); err != nil {
+		if judged.past, err = g.recall(ctx, request, change); err != nil {
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
 		judged.historyRead = true
-		decision = judge(judged)
 	}
-	return respond(decision, change)
+	return respond(judge(judged), change)
 }
 
 // restartable holds the few fields of a workload that the guard needs. Decoding only these saves time when many updates arrive at once.
@@ -142,17 +145,6 @@ func stampAnnotation(old, updated restartable) string {
 		return registration.RancherAnnotation
 	}
 	return v1alpha1.RestartedAtAnnotation
-}
-
-// history holds the values of an annotation that revisions of the workload carry.
-func (g *guard) history(ctx context.Context, request admission.Request, annotation string) ([]string, error) {
-	object, _ := workload.NewObject(v1alpha1.WorkloadKind(request.Kind.Kind)) // Handle knows the kind.
-	if err := g.decoder.DecodeRaw(request.OldObject, object); err != nil {
-		return nil, fmt.Errorf("decode the old object: %w", err)
-	}
-	object.SetNamespace(request.Namespace)
-	old, _ := workload.Of(object)
-	return g.scopes.Workloads.Inspect(old).Stamps(ctx, annotation)
 }
 
 // gather collects the facts that need no API request.

@@ -6,6 +6,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -31,6 +32,10 @@ func objection(of verdict) string {
 	switch {
 	case of.rule == ruleDeclared:
 		return named(of.policy) + " cannot redirect a restartedAt in a manifest. Remove it, and run:"
+	case of.deploy:
+		return named(of.policy) + " decides when this restarts, and this deploy brings a new " + v1alpha1.RestartedAtAnnotation +
+			". Remove that annotation from the manifest or chart. With guard: Warn such a deploy passes, and with guard: Redirect" +
+			" if it also changes the Pod template. For a restart alone, run:"
 	case of.effect == deny:
 		return named(of.policy) + " decides when this restarts. Run:"
 	default:

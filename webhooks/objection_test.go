@@ -8,10 +8,10 @@ import (
 func TestAnObjectionIsOneSentenceAndTheCommand(t *testing.T) {
 	nightly := enforcing("nightly")
 	for want, decision := range map[string]verdict{
-		"KickPolicy nightly decides when this restarts. Run:\n  ":                                 {deny, ruleForeignRestart, nightly},
-		"KickPolicy nightly (suspended) decides when this restarts. Run:\n  ":                     {deny, ruleForeignRestart, with(nightly, suspended)},
-		"KickPolicy nightly cannot redirect a restartedAt in a manifest. Remove it, and run:\n  ": {deny, ruleDeclared, nightly},
-		"this restart bypasses KickPolicy nightly (a dry run). To ask KICK instead: ":             {warn, ruleForeignRestart, with(nightly, dry)},
+		"KickPolicy nightly decides when this restarts. Run:\n  ":                                 {effect: deny, rule: ruleForeignRestart, policy: nightly},
+		"KickPolicy nightly (suspended) decides when this restarts. Run:\n  ":                     {effect: deny, rule: ruleForeignRestart, policy: with(nightly, suspended)},
+		"KickPolicy nightly cannot redirect a restartedAt in a manifest. Remove it, and run:\n  ": {effect: deny, rule: ruleDeclared, policy: nightly},
+		"this restart bypasses KickPolicy nightly (a dry run). To ask KICK instead: ":             {effect: warn, rule: ruleForeignRestart, policy: with(nightly, dry)},
 	} {
 		response := answer(decision, restart(t))
 		if got := response.Result.Message + strings.Join(response.Warnings, ""); got != want+"kubectl kick restart deployment/web -n shop" {

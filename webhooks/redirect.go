@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -25,8 +24,7 @@ const redirectPath = "/redirect-restarts"
 
 // redirector replaces a foreign stamp by a wish. It refuses nothing: the guard judges the writes that keep their stamp.
 type redirector struct {
-	guard  *guard
-	ledger ledger.Follower
+	guard *guard
 }
 
 // Handle implements admission.Handler.
@@ -39,8 +37,10 @@ func (r *redirector) Handle(ctx context.Context, written admission.Request) admi
 		if err != nil {
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
-		response.Warnings = append(response.Warnings,
-			fmt.Sprintf("KICK restarts this %s. Follow it with: %s", r.when(ctx, written, decision), command("wait", written)))
+		if len(response.Warnings) == 0 { // A repeated value has been told that nothing restarts.
+			response = response.WithWarnings(
+				fmt.Sprintf("KICK restarts this %s. Follow it with: %s", r.when(ctx, written, decision), command("wait", written)))
+		}
 		return audited(response, decision)
 	})
 }
@@ -57,7 +57,7 @@ func (r *redirector) redirect(ctx context.Context, written admission.Request, ch
 	case present.Spec.TargetRef.UID == uid && asked.Repeats(present):
 		warnings = append(warnings, "this value of "+change.annotation+" was written before, and asks for no further restart")
 	case !ptr.Deref(written.DryRun, false): // A tool that compares by a dry run would take a wish for drift.
-		key, err := r.ledger.Key(ctx)
+		key, err := r.guard.ledger.Key(ctx)
 		if err != nil {
 			return admission.Response{}, err
 		}

@@ -55,7 +55,7 @@ func newRedirector(t *testing.T, objects ...client.Object) *redirector {
 	policy := managing()
 	policy.Spec.Guard = v1alpha1.GuardRedirect
 	g := newGuard(t, interceptor.Funcs{}, append(objects, policy)...)
-	return &redirector{guard: g, ledger: ledger.Follower{Live: g.scopes.Workloads.Live, Namespace: g.scopes.Reserved}}
+	return &redirector{guard: g}
 }
 
 func TestARedirectedWriteKeepsItsOtherChangesAndPassesASecondCall(t *testing.T) {
@@ -100,5 +100,20 @@ func TestARestartThatCannotBeSignedPassesWithAWarning(t *testing.T) {
 	first, second := verdictOf(r.Handle(t.Context(), restart(t))), verdictOf(r.guard.Handle(t.Context(), restart(t)))
 	if first != report.AdmissionFailed || second != report.AdmissionWarned {
 		t.Errorf("the redirector has %s, and the guard has %s", first, second)
+	}
+}
+
+func TestARepeatedValueIsNotPromisedARestart(t *testing.T) {
+	taken, err := wish.New("alice", "now", noon).Sign(nil, "u-1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := newRedirector(t, &v1alpha1.KickRequest{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", Annotations: map[string]string{wish.Annotation: taken}},
+		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{UID: "u-1"}},
+	})
+	want := []string{"this value of " + v1alpha1.RestartedAtAnnotation + " was written before, and asks for no further restart"}
+	if diff := cmp.Diff(want, r.Handle(t.Context(), restart(t)).Warnings); diff != "" {
+		t.Errorf("warnings (-want +got):\n%s", diff)
 	}
 }

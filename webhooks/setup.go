@@ -59,7 +59,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	scopes := &facts.Scopes{Cache: mgr.GetCache(), Workloads: workloads, Reserved: options.Namespace, Watched: options.WatchNamespaces}
 	stored := ledger.Follower{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
 	restarts := &guard{
-		decoder: admission.NewDecoder(mgr.GetScheme()), scopes: scopes, clock: options.Clock,
+		decoder: admission.NewDecoder(mgr.GetScheme()), scopes: scopes, ledger: stored, clock: options.Clock,
 		account: options.account(), exempt: options.Exempt,
 	}
 	for _, hook := range []struct {
@@ -71,7 +71,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 			workloads: workloads, reviews: mgr.GetClient(), clock: options.Clock, account: options.account(),
 		})},
 		{registration.Guard, guardPath, verdictsOnly{sight: options.Sight, next: restarts}},
-		{registration.Redirect, redirectPath, verdictsOnly{sight: options.Sight, next: &redirector{guard: restarts, ledger: stored}}},
+		{registration.Redirect, redirectPath, verdictsOnly{sight: options.Sight, next: &redirector{guard: restarts}}},
 		{registration.Sources, sourcesPath, &sourcesTeller{scopes: scopes, ledger: stored}},
 	} {
 		counted := &counted{webhook: hook.name, next: hook.handler, counts: counts, clock: clock.RealClock{}}

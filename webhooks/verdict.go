@@ -20,8 +20,8 @@ type write struct {
 	rolls, declared bool
 	// guards are the policies that select the workload.
 	guards []policy.Policy
-	// history holds the values that revisions of the workload carry. It is read only where the verdict depends on it.
-	history     []string
+	// past is read only where the verdict depends on it.
+	past
 	historyRead bool
 }
 
@@ -42,6 +42,10 @@ const (
 	ruleNotGuarded rule = "NotGuarded"
 	// ruleKnownRevision: a revision of the workload carries the value; this is how a rollback writes.
 	ruleKnownRevision rule = "KnownRevision"
+	// ruleDisplaced: KICK has overwritten the value on this workload, and a manifest that still holds it is applied again.
+	ruleDisplaced rule = "Displaced"
+	// ruleCopied: a new template brings a stamp of KICK's along, as when a tool promotes a canary.
+	ruleCopied rule = "Copied"
 	// ruleNewTemplate: under Redirect, the write replaces the Pods even without its stamp.
 	ruleNewTemplate rule = "NewTemplate"
 	// ruleDeclared: under Redirect, a manifest holds the stamp. Without the stamp the workload would differ from its manifest for good.
@@ -68,6 +72,8 @@ type verdict struct {
 	effect effect
 	rule   rule
 	policy policy.Policy
+	// deploy is true if a refused write is more than a restart: it applies a manifest or changes the Pod template.
+	deploy bool
 }
 
 // judge applies the rules to an update of a workload.
@@ -88,9 +94,19 @@ func judge(w write) verdict {
 		return verdict{effect: readHistory}
 	case slices.Contains(w.history, *w.updated):
 		return verdict{rule: ruleKnownRevision, policy: deciding}
+	case w.returns():
+		return verdict{rule: ruleDisplaced, policy: deciding}
+	case w.issued && w.rolls:
+		return verdict{rule: ruleCopied, policy: deciding}
 	default:
 		return judgeForeign(w, deciding)
 	}
+}
+
+// returns reports whether a displaced value comes back. By itself it may only take the place of KICK's stamp. That can happen once for
+// each restart by KICK, like the removal of the stamp. Otherwise two displaced values could take turns, and restart at will.
+func (w write) returns() bool {
+	return w.displacedBy != "" && (w.rolls || w.old != nil && *w.old == w.displacedBy)
 }
 
 // judgeForeign applies the deciding policy to a foreign restart.
@@ -99,7 +115,7 @@ func judgeForeign(w write, deciding policy.Policy) verdict {
 	case deciding.Guard == v1alpha1.GuardWarn:
 		return verdict{effect: warn, rule: ruleForeignRestart, policy: deciding}
 	case deciding.Guard != v1alpha1.GuardRedirect:
-		return verdict{effect: deny, rule: ruleForeignRestart, policy: deciding}
+		return verdict{effect: deny, rule: ruleForeignRestart, policy: deciding, deploy: w.rolls || w.declared}
 	case w.rolls:
 		return verdict{rule: ruleNewTemplate, policy: deciding}
 	case w.declared:

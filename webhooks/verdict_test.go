@@ -32,7 +32,7 @@ func dry(g *policy.Policy) { g.DryRun = true }
 func foreign(edit func(*write)) write {
 	w := write{
 		old: new("1"), updated: new("2"), guards: []policy.Policy{enforcing("web")},
-		history: []string{"0", "1"}, historyRead: true,
+		past: past{history: []string{"0", "1"}}, historyRead: true,
 	}
 	edit(&w)
 	return w

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/displaced"
 )
 
 var (
@@ -179,10 +180,11 @@ func apply(patch client.Patch, object client.Object) (client.Object, error) {
 	return decode(patched, object), nil
 }
 
-// besideStamp encodes a workload without its stamp.
+// besideStamp encodes a workload without its stamp and the record of the values that it displaced.
 func besideStamp(object client.Object) []byte {
 	w, _ := workloads.Of(object.DeepCopyObject().(client.Object))
 	delete(w.TemplateAnnotations(), v1alpha1.RestartedAtAnnotation)
+	delete(w.Object().GetAnnotations(), displaced.Annotation)
 	return encode(w.Object())
 }
 

@@ -24,6 +24,8 @@ type Client struct {
 	Live client.Reader
 	// Writer writes stamps.
 	Writer client.Writer
+	// SigningKey returns the key that signs the record of displaced stamps. Without it no record is kept.
+	SigningKey func() []byte
 	// Namespaced is true if KICK may make no cluster-wide request. It then does not read nodes.
 	Namespaced bool
 	// Unindexed is true if Cache lacks the ReferenceIndex, as the API server does. Consumers then lists a namespace only once, so

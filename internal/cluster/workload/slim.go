@@ -21,7 +21,11 @@ func Slim(object any) (any, error) {
 	if !ok {
 		return object, nil
 	}
+	held := workload.stampHeld()
 	slimMetadata(cached)
+	if held {
+		cached.SetManagedFields(heldByAnother)
+	}
 	workload.kind.reduce(cached)
 	if selector := workload.kind.selector(cached); selector != nil {
 		selector.MatchLabels = intern.Map(selector.MatchLabels)

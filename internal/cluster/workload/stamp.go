@@ -9,12 +9,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/displaced"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -41,7 +43,11 @@ type operation struct {
 func (c *Client) Stamp(ctx context.Context, judged *Workload, value string) error {
 	current := judged
 	if judged.cached {
-		err := c.patch(ctx, judged, client.RawPatch(types.MergePatchType, stampAtVersion(judged, value)), value)
+		record, err := c.displacedBy(judged, value)
+		if err != nil {
+			return err
+		}
+		err = c.patch(ctx, judged, client.RawPatch(types.MergePatchType, stampAtVersion(judged, value, record)), value)
 		if !apierrors.IsConflict(err) {
 			return err
 		}
@@ -59,7 +65,11 @@ func (c *Client) Stamp(ctx context.Context, judged *Workload, value string) erro
 func (c *Client) stampLive(ctx context.Context, judged *Workload, value string) error {
 	current := judged
 	for range stampTries {
-		patch, err := stampPatch(current, value)
+		record, err := c.displacedBy(current, value)
+		if err != nil {
+			return err
+		}
+		patch, err := stampPatch(current, value, record)
 		if err != nil {
 			return err
 		}
@@ -83,16 +93,26 @@ func (c *Client) stampLive(ctx context.Context, judged *Workload, value string) 
 
 // patch writes a stamp and checks that the API server stored it.
 func (c *Client) patch(ctx context.Context, judged *Workload, patch client.Patch, value string) error {
-	object := judged.kind.object()
-	object.SetNamespace(judged.Key.Namespace)
-	object.SetName(judged.Key.Name)
+	object := judged.blank()
 	if err := c.Writer.Patch(ctx, object, patch, client.FieldOwner(v1alpha1.FieldManager)); err != nil {
 		return fmt.Errorf("stamp workload %s: %w", judged.Key, err)
 	}
-	if stored, ok := Of(object); ok && stored.Stamp() == value {
-		return nil
+	stored, ok := Of(object)
+	if !ok || stored.Stamp() != value {
+		return ErrDropped
 	}
-	return ErrDropped
+	if err := c.disown(ctx, stored); err != nil { // The restart has begun all the same.
+		logr.FromContextOrDiscard(ctx).Error(err, "KICK still owns the stamp, so a server-side apply of another value needs force")
+	}
+	return nil
+}
+
+// blank returns an object with only the name of the workload, to receive the answer to a patch.
+func (w *Workload) blank() client.Object {
+	object := w.kind.object()
+	object.SetNamespace(w.Key.Namespace)
+	object.SetName(w.Key.Name)
+	return object
 }
 
 // sameForStamp reports whether the judged parts of the spec are unchanged.
@@ -117,12 +137,28 @@ func progress(w *Workload) rollout.State {
 
 // stampAtVersion builds a merge patch (RFC 7386) that applies only to the judged version. A JSON patch would need to know
 // whether the template has other annotations, which the cache drops.
-func stampAtVersion(judged *Workload, value string) []byte {
-	return fmt.Appendf(nil, `{"metadata":{"uid":%q,"resourceVersion":%q},"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`,
-		judged.UID(), judged.Version(), v1alpha1.RestartedAtAnnotation, value)
+func stampAtVersion(judged *Workload, value, record string) []byte {
+	if record != "" {
+		record = fmt.Sprintf(`,"annotations":{%q:%q}`, displaced.Annotation, record)
+	}
+	return fmt.Appendf(nil, `{"metadata":{"uid":%q,"resourceVersion":%q%s},"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`,
+		judged.UID(), judged.Version(), record, v1alpha1.RestartedAtAnnotation, value)
 }
 
-func stampPatch(workload *Workload, value string) ([]byte, error) {
+// recordSteps write the record of displaced values. The test keeps annotations that somebody has added since the read.
+func recordSteps(workload *Workload, record string) []operation {
+	const annotations = "/metadata/annotations"
+	switch {
+	case record == "":
+		return nil
+	case len(workload.object.GetAnnotations()) == 0:
+		return []operation{{Op: "test", Path: annotations}, {Op: "add", Path: annotations, Value: map[string]string{displaced.Annotation: record}}}
+	default:
+		return []operation{{Op: "add", Path: annotations + "/" + strings.ReplaceAll(displaced.Annotation, "/", "~1"), Value: record}}
+	}
+}
+
+func stampPatch(workload *Workload, value, record string) ([]byte, error) {
 	const annotations = "/spec/template/metadata/annotations"
 	path := annotations + "/" + strings.ReplaceAll(v1alpha1.RestartedAtAnnotation, "/", "~1")
 	patch := []operation{
@@ -137,7 +173,7 @@ func stampPatch(workload *Workload, value string) ([]byte, error) {
 		patch = append(patch, operation{Op: "test", Path: path, Value: old})
 	}
 	patch = append(patch, operation{Op: "add", Path: path, Value: value})
-	encoded, err := json.Marshal(patch)
+	encoded, err := json.Marshal(append(patch, recordSteps(workload, record)...))
 	if err != nil {
 		return nil, fmt.Errorf("encode the stamp of workload %s: %w", workload.Key, err)
 	}

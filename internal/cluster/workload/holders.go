@@ -1,0 +1,132 @@
+package workload
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/displaced"
+	"github.com/kick-dev/kick/internal/core/gitops"
+)
+
+// stampField is the stamp as managedFields name it.
+const stampField = `"f:` + v1alpha1.RestartedAtAnnotation + `"`
+
+// heldByAnother is all that the cache keeps of managedFields, for a workload whose stamp another writer holds.
+var heldByAnother = []metav1.ManagedFieldsEntry{{FieldsV1: metav1.NewFieldsV1("{" + stampField + ":{}}")}}
+
+// holds reports whether a field manager owns a field. Searching the text is enough, and much cheaper than parsing it.
+func holds(entry metav1.ManagedFieldsEntry, field string) bool {
+	return entry.Subresource == "" && entry.FieldsV1 != nil && strings.Contains(entry.FieldsV1.GetRawString(), field)
+}
+
+// stampHeld reports whether a writer other than KICK has set the present stamp, or has it in a manifest.
+func (w *Workload) stampHeld() bool {
+	stamp := w.Stamp()
+	return stamp != "" && (strings.Contains(w.object.GetAnnotations()[corev1.LastAppliedConfigAnnotation], stamp) ||
+		slices.ContainsFunc(w.object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+			return entry.Manager != v1alpha1.FieldManager && holds(entry, stampField)
+		}))
+}
+
+// OwnStamp reports whether the template has a stamp of KICK's on which no other writer has a claim.
+func (w *Workload) OwnStamp() bool {
+	_, likeOwn := StampTime(w.Stamp())
+	return likeOwn && !w.stampHeld()
+}
+
+// StampTime reads a value in the form of KICK's stamps: a time in UTC with a fraction of a second. It reports false for other values.
+func StampTime(value string) (time.Time, bool) {
+	at, err := time.Parse(time.RFC3339Nano, value)
+	return at, err == nil && at.Nanosecond() != 0 && at.UTC().Format(time.RFC3339Nano) == value
+}
+
+// Manifest collects the traces of the manifest from which a workload is deployed. They are missing from a cached workload.
+func (w *Workload) Manifest() gitops.Manifest {
+	manifest := gitops.Manifest{Labels: w.Labels(), Annotations: w.object.GetAnnotations()}
+	for _, entry := range w.object.GetManagedFields() {
+		if entry.Manager != v1alpha1.FieldManager && holds(entry, `"f:template"`) {
+			manifest.Writers = append(manifest.Writers, gitops.Writer{
+				Manager: entry.Manager, Applies: entry.Operation == metav1.ManagedFieldsOperationApply, HoldsStamp: holds(entry, stampField),
+			})
+		}
+	}
+	return manifest
+}
+
+// displacedBy returns the record that goes with a new stamp. It is empty if KICK has only ever overwritten its own stamps.
+func (c *Client) displacedBy(w *Workload, stamp string) (string, error) {
+	if c.SigningKey == nil {
+		return "", nil
+	}
+	key, record := c.SigningKey(), displaced.In(w.object.GetAnnotations())
+	if !record.Genuine(key, w.Key.String()) {
+		record = displaced.Record{}
+	}
+	if w.Stamp() != "" && !w.OwnStamp() {
+		record = record.With(w.Stamp())
+	}
+	return record.Sign(key, w.Key.String(), stamp)
+}
+
+// disownTries bounds the tries of disown. Each write of the workload's status can reorder managedFields.
+const disownTries = 5
+
+// disown gives up the ownership of the stamp where it could fail a server-side apply. The API server reports such a conflict before
+// the guard is asked. No write can set a field without owning it, so this takes a second write.
+func (c *Client) disown(ctx context.Context, stamped *Workload) (err error) {
+	if !stamped.Manifest().MayConflict() {
+		return nil
+	}
+	for range disownTries {
+		var patch []byte
+		if patch, err = disownPatch(stamped.object.GetManagedFields()); patch == nil {
+			return err
+		}
+		if err = c.Writer.Patch(ctx, stamped.blank(), client.RawPatch(types.JSONPatchType, patch),
+			client.FieldOwner(v1alpha1.FieldManager)); !apierrors.IsInvalid(err) {
+			return err
+		}
+		current, unread := c.Read(ctx, stamped.Key)
+		if current == nil {
+			return unread
+		}
+		stamped = current
+	}
+	return err
+}
+
+// disownPatch takes the stamp out of KICK's entry in managedFields. It is nil if KICK does not own the stamp.
+func disownPatch(entries []metav1.ManagedFieldsEntry) ([]byte, error) {
+	index := slices.IndexFunc(entries, func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Manager == v1alpha1.FieldManager && holds(entry, stampField)
+	})
+	if index < 0 {
+		return nil, nil
+	}
+	owned := fieldpath.NewSet()
+	if err := owned.FromJSON(strings.NewReader(entries[index].FieldsV1.GetRawString())); err != nil {
+		return nil, fmt.Errorf("read the fields of KICK: %w", err)
+	}
+	stamp := fieldpath.MakePathOrDie("spec", "template", "metadata", "annotations", v1alpha1.RestartedAtAnnotation)
+	rest, err := owned.Difference(fieldpath.NewSet(stamp)).ToJSON()
+	if err != nil {
+		return nil, fmt.Errorf("encode the fields of KICK: %w", err)
+	}
+	entry := fmt.Sprintf("/metadata/managedFields/%d", index)
+	return json.Marshal([]operation{
+		{Op: "test", Path: entry + "/manager", Value: v1alpha1.FieldManager},
+		{Op: "replace", Path: entry + "/fieldsV1", Value: json.RawMessage(rest)},
+	})
+}

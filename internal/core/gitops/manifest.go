@@ -1,0 +1,128 @@
+package gitops
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/displaced"
+)
+
+// The field managers of the tools.
+const (
+	argoManager      = "argocd-controller"
+	kustomizeManager = "kustomize-controller"
+	releaseManager   = "helm-controller"
+	helmManager      = "helm"
+)
+
+// Manifest is what a workload shows of the manifest from which it is deployed. KICK reads neither Git nor Helm's releases.
+type Manifest struct {
+	// Labels and Annotations of the workload itself. A client-side apply leaves the whole manifest in an annotation.
+	Labels, Annotations map[string]string
+	// Writers are the field managers of the Pod template, other than KICK.
+	Writers []Writer
+}
+
+// Writer is a field manager of a Pod template.
+type Writer struct {
+	Manager string
+	// Applies is true for server-side apply. HoldsStamp is true if the manager owns the annotation restartedAt.
+	Applies, HoldsStamp bool
+}
+
+// MayConflict reports whether KICK's ownership of the stamp could fail a server-side apply. Argo CD and Flux take fields by force.
+// Argo CD also needs that ownership, for managedFieldsManagers.
+func (m Manifest) MayConflict() bool {
+	if m.writtenBy(argoManager, kustomizeManager, releaseManager) {
+		return false
+	}
+	return m.Annotations[displaced.Annotation] != "" || slices.ContainsFunc(m.Writers, func(w Writer) bool { return w.Applies })
+}
+
+func (m Manifest) writtenBy(managers ...string) bool {
+	return slices.ContainsFunc(m.Writers, func(w Writer) bool { return slices.Contains(managers, w.Manager) })
+}
+
+// Hazard is a trait of a manifest that works against KICK's stamp. The zero value stands for none.
+type Hazard struct{ Cause, Remedy string }
+
+// String joins cause and remedy.
+func (h Hazard) String() string {
+	if h.Cause == "" {
+		return ""
+	}
+	return h.Cause + ": " + h.Remedy
+}
+
+const dropEmptyKey = "leave the empty key out of the manifest, or apply server-side (Argo CD: ServerSideApply=true)"
+
+var (
+	nullAnnotations = Hazard{
+		Cause:  "the manifest has an empty annotations: (null) on the Pod template, so a client-side apply removes KICK's stamp",
+		Remedy: dropEmptyKey,
+	}
+	emptyAnnotations = Hazard{
+		Cause:  "the manifest has annotations: {} on the Pod template, so Argo CD takes KICK's stamp for drift that no sync mends",
+		Remedy: dropEmptyKey,
+	}
+	declaredStamp = Hazard{
+		Cause:  "the manifest holds " + v1alpha1.RestartedAtAnnotation + ", so a deploy resets KICK's stamp and rolls the Pods again",
+		Remedy: "take that annotation out of the manifest in Git or the chart",
+	}
+)
+
+// Hazard names what is known to work against the stamp.
+func (m Manifest) Hazard() Hazard {
+	if slices.ContainsFunc(m.Writers, Writer.declaresStamp) {
+		return declaredStamp
+	}
+	// The annotation of the last client-side apply can outlast a move to server-side apply.
+	if slices.ContainsFunc(m.Writers, func(w Writer) bool { return w.Applies && w.Manager == argoManager }) {
+		return Hazard{}
+	}
+	hazard := HazardIn([]byte(m.Annotations[corev1.LastAppliedConfigAnnotation]))
+	if hazard == emptyAnnotations && !m.fromArgoCD() {
+		return Hazard{}
+	}
+	return hazard
+}
+
+// declaresStamp tells a manifest from a restart by hand, which kubectl and dashboards write as a patch under their own names.
+func (w Writer) declaresStamp() bool {
+	return w.HoldsStamp && (w.Applies || slices.Contains([]string{argoManager, releaseManager, helmManager}, w.Manager))
+}
+
+func (m Manifest) fromArgoCD() bool {
+	return m.Annotations[TrackingAnnotation] != "" || m.Labels["argocd.argoproj.io/instance"] != "" ||
+		slices.ContainsFunc(m.Writers, func(w Writer) bool { return strings.HasPrefix(w.Manager, "argocd") })
+}
+
+// HazardIn looks at the manifest of a workload, in JSON.
+func HazardIn(manifest []byte) Hazard {
+	var read struct {
+		Spec struct {
+			Template struct {
+				Metadata map[string]any `json:"metadata"`
+			} `json:"template"`
+		} `json:"spec"`
+	}
+	if json.Unmarshal(manifest, &read) != nil {
+		return Hazard{}
+	}
+	written, present := read.Spec.Template.Metadata["annotations"]
+	annotations, isMap := written.(map[string]any)
+	switch {
+	case present && written == nil:
+		return nullAnnotations
+	case isMap && len(annotations) == 0:
+		return emptyAnnotations
+	case annotations[v1alpha1.RestartedAtAnnotation] != nil:
+		return declaredStamp
+	default:
+		return Hazard{}
+	}
+}
