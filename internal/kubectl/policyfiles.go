@@ -22,6 +22,8 @@ import (
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/shape"
 	"github.com/kick-dev/kick/webhooks"
@@ -31,6 +33,8 @@ import (
 type policyFiles struct {
 	names     []string
 	recursive bool
+	// warnings are about the workloads among the files. read sets them.
+	warnings []string
 }
 
 func (f *policyFiles) addFlags(cmd *cobra.Command) {
@@ -52,6 +56,7 @@ func (f *policyFiles) read(ctx context.Context, in io.Reader) ([]v1alpha1.Policy
 			faults = append(faults, fmt.Errorf("%s: %w", file, err))
 		}
 		for _, object := range objects {
+			f.noteHazard(object)
 			switch parsed, err := parsePolicy(ctx, object); {
 			case err != nil:
 				faults = append(faults, fmt.Errorf("%s: %w", file, err))
@@ -68,6 +73,17 @@ func (f *policyFiles) read(ctx context.Context, in io.Reader) ([]v1alpha1.Policy
 		remedy = "; -R reads the folders within too"
 	}
 	return nil, fmt.Errorf("no KickPolicy in %s%s", strings.Join(f.names, ", "), remedy)
+}
+
+// noteHazard warns if an object is a workload whose manifest works against the stamp. Some tools leave no trace of that in the cluster.
+func (f *policyFiles) noteHazard(object *unstructured.Unstructured) {
+	manifest, err := object.MarshalJSON()
+	if err != nil || !workload.Known(v1alpha1.WorkloadKind(object.GetKind())) {
+		return
+	}
+	if hazard := gitops.HazardIn(manifest); hazard.Cause != "" {
+		f.warnings = append(f.warnings, fmt.Sprintf("%s/%s in the files: %s", strings.ToLower(object.GetKind()), object.GetName(), hazard))
+	}
 }
 
 // list replaces each folder by its YAML and JSON files.

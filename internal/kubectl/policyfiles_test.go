@@ -62,3 +62,11 @@ func TestASlipInAFileIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestPreviewWarnsOfAWorkloadAmongTheFiles(t *testing.T) {
+	const rendered = "\n---\nkind: Deployment\nmetadata: {name: web}\nspec:\n  template:\n    metadata:\n      annotations:\n"
+	code, out, complaints := run(t, sound+rendered, "preview", "--offline", "-f", "-")
+	if code != 0 || !strings.Contains(out, "Warning: deployment/web in the files: the manifest has an empty annotations: (null)") {
+		t.Errorf("exit code %d:\n%s%s", code, out, complaints)
+	}
+}

@@ -66,6 +66,7 @@ func newPreview(p *plugin) *cobra.Command {
 				}
 				reports = append(reports, more...)
 			}
+			reports[0].Warnings = slices.Concat(reports[0].Warnings, files.warnings)
 			return write(p.Out, as, reports, func(out io.Writer) error { return writeReports(out, reports, now) })
 		},
 	}
@@ -187,6 +188,9 @@ func previewWorkloads(ctx context.Context, cluster *connection.Cluster, p v1alph
 			Name: shown(w.Key), Sources: of.Sources, Verdict: of.Verdict, FirstSight: of.FirstSight, Decision: of.Decision,
 			Others: slices.DeleteFunc(reaching, func(other string) bool { return other == name }), Warning: held[w.Key],
 		})
+		if hazard := w.Manifest().Hazard(); hazard.Cause != "" {
+			report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("%s: %s", shown(w.Key), hazard))
+		}
 		report.Unseen = merged(report.Unseen, of.Unseen)
 	}
 	report.Unseen, report.Canaries = merged(inspector.Unseen, report.Unseen), trialsUnder(after, workloads, report)

@@ -163,7 +163,7 @@ func (g *Gathering) supplyLive(ctx context.Context) error {
 	if g.Workload.Version() != live.Version() {
 		evidence.Earlier = freshness.Finding{} // The stale Pod may be gone.
 	}
-	g.Workload, g.Facts.Writes = live, live.Writes()
+	g.Workload, g.Facts.Writes, g.Facts.Hazard = live, live.Writes(), live.Manifest().Hazard()
 	if err := g.Refresh(ctx); err != nil {
 		return err
 	}

@@ -84,6 +84,7 @@ func parseApplication(options Options, object *unstructured.Unstructured) any {
 		ControllerNamespace: options.plane(read.Status.ControllerNamespace, object.GetNamespace()),
 		Sync: gitops.Sync{
 			Status: read.Status.Sync.Status, Outdated: outdated(object.Object), Attempt: attempt(object.Object),
+			RolledBack: rolledBack(object.Object),
 		},
 	}
 	if automated := read.Spec.SyncPolicy.Automated; automated != nil {

@@ -1,6 +1,9 @@
 package owner
 
-import "reflect"
+import (
+	"reflect"
+	"slices"
+)
 
 // outdated reports whether the spec of an Application differs from status.sync.comparedTo. A comparison is then due, and a
 // sync may follow.
@@ -73,6 +76,32 @@ func attempt(application map[string]any) string {
 	}
 	phase, _ := at(state, "phase").(string)
 	return phase
+}
+
+// rolledBack reports whether the last sync went back, and left the compared revision behind. The history then shows that the compared
+// revision was deployed before, or that the last one was deployed again after another. A commit that only awaits its sync shows neither.
+func rolledBack(application map[string]any) bool {
+	history, _ := at(application, "status", "history").([]any)
+	if len(history) < 2 {
+		return false
+	}
+	sync := at(application, "status", "sync")
+	compared := deployed(sync, at(sync, "comparedTo"))
+	var steps []any
+	for _, entry := range history {
+		steps = append(steps, deployed(entry, entry))
+	}
+	steps = slices.CompactFunc(steps, equal)
+	last, before := steps[len(steps)-1], steps[:len(steps)-1]
+	return !equal(last, compared) && slices.ContainsFunc(before, func(step any) bool { return equal(step, compared) || equal(step, last) })
+}
+
+// deployed identifies what a sync deploys, by its revisions and its sources.
+func deployed(revisions, sources any) any {
+	return map[string]any{
+		"revision": at(revisions, "revision"), "revisions": at(revisions, "revisions"),
+		"source": at(sources, "source"), "sources": at(sources, "sources"),
+	}
 }
 
 // at returns a field of a decoded object, nil if there is none.

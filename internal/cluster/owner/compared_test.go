@@ -118,3 +118,19 @@ func TestTheLastSyncCountsOnlyForTheComparedRevision(t *testing.T) {
 		})
 	}
 }
+
+func TestARollbackIsToldFromACommitThatAwaitsItsSync(t *testing.T) {
+	// Each letter is a revision in the history, and the last one is the compared revision.
+	for revisions, want := range map[string]bool{
+		"b": false, "ab": false, "abc": false, "aab": false, "abb": false, "abaa": false, "abab": true, "abac": true, "bab": true,
+	} {
+		var history []any
+		for _, revision := range revisions[:len(revisions)-1] {
+			history = append(history, map[string]any{"revision": string(revision), "source": map[string]any{"path": "shop"}})
+		}
+		sync := map[string]any{"revision": revisions[len(revisions)-1:], "comparedTo": map[string]any{"source": map[string]any{"path": "shop"}}}
+		if got := rolledBack(map[string]any{"status": map[string]any{"history": history, "sync": sync}}); got != want {
+			t.Errorf("%s: rolled back is %v", revisions, got)
+		}
+	}
+}

@@ -116,6 +116,8 @@ type Sync struct {
 	// Attempt is the final phase of the last operation (Succeeded, Failed or Error). It is empty if that operation synced
 	// something other than the compared revision.
 	Attempt string
+	// RolledBack is true if the last sync went back to something other than the compared revision.
+	RolledBack bool
 }
 
 // ListedWorkload is an entry in the inventory of an Application. Hooks, ignored objects and objects with a copied tracking

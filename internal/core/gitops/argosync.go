@@ -89,8 +89,13 @@ func (a *Application) difference(w Workload) string {
 	}
 	if listed := a.listed(w.ID()); listed != nil && listed.Status == statusSynced {
 		text.WriteString("; the workload itself is Synced")
+	} else if listed != nil && a.Sync.Attempt == "Succeeded" {
+		text.WriteString("; the workload differs although this revision was synced, and kubectl kick doctor tells if KICK's stamp is why")
 	}
 	switch {
+	case a.Sync.RolledBack && !a.AutoSync:
+		text.WriteString("; it was rolled back, and a sync would undo that: revert the change in Git, or bring the rollback to the Pods " +
+			"now with kubectl kick restart --override")
 	case !a.AutoSync:
 		text.WriteString("; automated sync is off, so a person or its ApplicationSet has to sync it")
 	case a.Sync.Attempt == "Succeeded" && !a.SelfHeal:

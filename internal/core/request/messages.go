@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -16,12 +17,19 @@ import (
 const (
 	stampRemoved = "the annotation " + v1alpha1.RestartedAtAnnotation + " was removed from the Pod template; %s; " +
 		"it is written again if Pods are still stale"
-	stampKeptAway = "the annotation " + v1alpha1.RestartedAtAnnotation + " was removed from the Pod template %d times; %s; " +
-		"exclude it from what that tool compares or resets"
-	rolledBack = "the restart was rolled back before it was complete, and some Pods run without the change; the next change restarts " +
-		"the workload, and so does kubectl kick restart; %s: if that is a tool, exclude the annotation " + v1alpha1.RestartedAtAnnotation +
-		" from what it resets"
+	stampKeptAway = "the annotation " + v1alpha1.RestartedAtAnnotation + " was removed from the Pod template %d times; %s"
+	rolledBack    = "the restart was rolled back before it was complete, and some Pods run without the change; the next change restarts " +
+		"the workload, and so does kubectl kick restart; %s"
 )
+
+// anyToolsRemedy is for a tool whose manifest shows no cause. An exclusion alone does not help against a tool that replaces the workload.
+const anyToolsRemedy = "if a tool did that, stop it from replacing the workload (Replace=true, force) and drop an empty annotations: " +
+	"from its Pod template; failing that, see docs/gitops.md for how to exclude it from what that tool resets"
+
+// whyGone names the likely remover of the stamp, with the cause and the remedy as far as the manifest shows them.
+func whyGone(facts *assess.Facts, stamp string) string {
+	return remover(facts.Writes, stamp) + "; " + cmp.Or(facts.Hazard.String(), anyToolsRemedy)
+}
 
 // awaited describes the progress of a rollout and its known obstacles.
 func awaited(facts *assess.Facts) string {

@@ -126,9 +126,9 @@ func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
 	case assess.Stuck:
 		return d.giveUp()
 	case assess.StampRemoved:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, fmt.Sprintf(stampRemoved, remover(d.facts.Writes, d.Restart.Stamp)))
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, fmt.Sprintf(stampRemoved, whyGone(d.facts, d.Restart.Stamp)))
 	case assess.RolledBack:
-		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolledBack, fmt.Sprintf(rolledBack, remover(d.facts.Writes, d.Restart.Stamp)))
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolledBack, fmt.Sprintf(rolledBack, whyGone(d.facts, d.Restart.Stamp)))
 	}
 	panic(fmt.Sprintf("the situation %d has no action", d.Situation))
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -37,5 +38,18 @@ func TestARemovedStampNamesWhoWroteTheWorkloadSince(t *testing.T) {
 				t.Errorf("message %q, want %q in it", message, test.want)
 			}
 		})
+	}
+}
+
+func TestARemovedStampNamesTheCauseThatTheManifestShows(t *testing.T) {
+	w := newWorld(t)
+	w.kick()
+	w.decide()
+	w.facts.Hazard = gitops.Hazard{Cause: "the cause", Remedy: "its remedy"}
+	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.decide()
+	if message := w.status.Conditions[0].Message; !strings.Contains(message, "the cause: its remedy") || strings.Contains(message, "exclude") {
+		t.Errorf("the message is %q", message)
 	}
 }

@@ -77,6 +77,7 @@ func Examine(ctx context.Context, in Input) []Finding {
 		{"Ledger", checkLedger},
 		{"GitOps", checkGitOps},
 		{"Policies", checkPolicies},
+		{"Manifests", checkManifests},
 		{"Requests", checkRequests},
 		{"Notifications", checkNotifications},
 	} {

@@ -69,7 +69,7 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 	if err := cmp.Or(g.Refresh(ctx), g.AskBudgets(ctx)); err != nil {
 		return assess.Facts{}, err
 	}
-	g.Facts.Live, g.Facts.Writes = true, r.target.Writes()
+	g.Facts.Live, g.Facts.Writes, g.Facts.Hazard = true, r.target.Writes(), r.target.Manifest().Hazard()
 	g.Facts.Unobserved = g.Facts.Unobserved && r.HasLedger() // Only the ledger shows whether a source is unobserved.
 	r.askOwners(ctx, g)
 	needs := []assess.Need{assess.NeedRevision, assess.NeedPods, assess.NeedBudgetPods}
