@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/kick-dev/kick/test/internal/kubeconfig"
+	"github.com/kick-dev/kick/test/internal/poll"
 	"github.com/kick-dev/kick/test/testbed/internal/client"
 )
 
@@ -20,30 +21,38 @@ const (
 	clientBurst = 2000
 )
 
+// site is where a testbed keeps its files, and how clients reach it.
+type site struct {
+	options     Options
+	credentials *credentials
+	// server is known once its port is.
+	server string
+}
+
 // RESTConfig is the access of an administrator.
-func (t *Testbed) RESTConfig() *rest.Config { return t.configOf(userAdmin) }
+func (s *site) RESTConfig() *rest.Config { return s.configOf(userAdmin) }
 
 // As impersonates a user, with the rights that RBAC gives. The audit log names this user.
-func (t *Testbed) As(user string, groups ...string) *rest.Config {
-	config := t.RESTConfig()
+func (s *site) As(user string, groups ...string) *rest.Config {
+	config := s.RESTConfig()
 	config.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: groups}
 	return config
 }
 
 // Kubeconfig is the path of the administrator's kubeconfig.
-func (t *Testbed) Kubeconfig() string { return client.Kubeconfig(t.options.Dir) }
+func (s *site) Kubeconfig() string { return client.Kubeconfig(s.options.Dir) }
 
 // Binaries returns the testbed's executables.
-func (t *Testbed) Binaries() Binaries { return t.options.Binaries }
+func (s *site) Binaries() Binaries { return s.options.Binaries }
 
 // Kubectl runs kubectl as the administrator and returns its output.
-func (t *Testbed) Kubectl(ctx context.Context, arguments ...string) (string, error) {
-	return run(client.Command(ctx, t.options.Dir, t.options.Binaries.Kubectl, arguments...))
+func (s *site) Kubectl(ctx context.Context, arguments ...string) (string, error) {
+	return run(client.Command(ctx, s.options.Dir, s.options.Binaries.Kubectl, arguments...))
 }
 
 // Helm runs helm as the administrator, with private settings and caches, and returns its output.
-func (t *Testbed) Helm(ctx context.Context, arguments ...string) (string, error) {
-	return run(client.Command(ctx, t.options.Dir, t.options.Binaries.Helm, arguments...))
+func (s *site) Helm(ctx context.Context, arguments ...string) (string, error) {
+	return run(client.Command(ctx, s.options.Dir, s.options.Binaries.Helm, arguments...))
 }
 
 // run returns stdout; the error holds stderr.
@@ -57,11 +66,11 @@ func run(cmd *exec.Cmd) (string, error) {
 	return stdout.String(), nil
 }
 
-func (t *Testbed) configOf(user string) *rest.Config {
+func (s *site) configOf(user string) *rest.Config {
 	return &rest.Config{
-		Host:            t.server,
-		BearerToken:     t.credentials.tokens[user],
-		TLSClientConfig: rest.TLSClientConfig{CAData: t.credentials.caPEM},
+		Host:            s.server,
+		BearerToken:     s.credentials.tokens[user],
+		TLSClientConfig: rest.TLSClientConfig{CAData: s.credentials.caPEM},
 		QPS:             clientQPS,
 		Burst:           clientBurst,
 		UserAgent:       "testbed-" + user,
@@ -69,19 +78,38 @@ func (t *Testbed) configOf(user string) *rest.Config {
 }
 
 // kubeconfigOf is the path of the kubeconfig of one of the testbed's own users.
-func (t *Testbed) kubeconfigOf(user string) string {
-	return filepath.Join(t.credentials.dir, strings.ReplaceAll(user, ":", "_")+".kubeconfig")
+func (s *site) kubeconfigOf(user string) string {
+	return filepath.Join(s.credentials.dir, strings.ReplaceAll(user, ":", "_")+".kubeconfig")
 }
 
-func (t *Testbed) writeKubeconfigs() error {
+func (s *site) writeKubeconfigs() error {
 	for user := range groupsOf {
-		path := t.kubeconfigOf(user)
+		path := s.kubeconfigOf(user)
 		if user == userAdmin {
-			path = t.Kubeconfig()
+			path = s.Kubeconfig()
 		}
-		if err := kubeconfig.Write(path, "", t.configOf(user)); err != nil {
+		if err := kubeconfig.Write(path, "", s.configOf(user)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// Dir is the testbed's folder.
+func (s *site) Dir() string { return s.options.Dir }
+
+func (s *site) logDir() string { return filepath.Join(s.options.Dir, "logs") }
+
+func (s *site) egressFile() string { return filepath.Join(s.options.Dir, "egress.yaml") }
+
+// InstallCRDs applies the CRD manifests of a file or folder, and waits until the API server serves their resources.
+func (s *site) InstallCRDs(ctx context.Context, path string) error {
+	if _, err := s.Kubectl(ctx, "apply", "--server-side", "--validate=false", "--filename", path); err != nil {
+		return err
+	}
+	// kubectl wait fails on a CRD that has no conditions yet.
+	return poll.Until(ctx, bootTimeout, func() error {
+		_, err := s.Kubectl(ctx, "wait", "--for=condition=Established", "--timeout=0", "--filename", path)
+		return err
+	})
 }

@@ -70,9 +70,9 @@ type AuditCount struct {
 type AuditLog struct{ path string }
 
 // Audit is the audit log of the testbed.
-func (t *Testbed) Audit() AuditLog { return AuditLog{path: t.auditLog()} }
+func (s *site) Audit() AuditLog { return AuditLog{path: s.auditLog()} }
 
-func (t *Testbed) auditLog() string { return filepath.Join(t.logDir(), "audit.log") }
+func (s *site) auditLog() string { return filepath.Join(s.logDir(), "audit.log") }
 
 // Mark is the end of the log now.
 func (a AuditLog) Mark() AuditMark { return AuditMark(fileSize(a.path)) }

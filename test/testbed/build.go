@@ -41,11 +41,11 @@ func Build(ctx context.Context, options BuildOptions) (Binaries, error) {
 	return kubernetes.binariesWith(companions), nil
 }
 
+// builder decides where each binary comes from, and compiles the ones that have to be compiled.
 type builder struct {
+	store
 	components string
-	cache      string
 	toolchain  string
-	out        io.Writer
 }
 
 func newBuilder(ctx context.Context, options BuildOptions) (*builder, error) {
@@ -58,8 +58,7 @@ func newBuilder(ctx context.Context, options BuildOptions) (*builder, error) {
 	}
 	b := &builder{
 		components: filepath.Join(root, "test", "testbed", "components"),
-		cache:      options.Cache,
-		out:        options.Out,
+		store:      store{reporter: reporter{options.Out}, cache: options.Cache},
 	}
 	if b.out == nil {
 		b.out = io.Discard

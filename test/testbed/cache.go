@@ -40,12 +40,18 @@ func (e entry) use() bool {
 	return os.Chtimes(e.folder(), now, now) == nil
 }
 
+// store fills the cache, with what it is handed or what it downloads.
+type store struct {
+	reporter
+	cache string
+}
+
 // fill makes an entry unless it exists.
-func (b *builder) fill(ctx context.Context, e entry, doing string, work func(folder string) error) error {
+func (s store) fill(ctx context.Context, e entry, doing string, work func(folder string) error) error {
 	if err := os.MkdirAll(filepath.Dir(e.folder()), 0o755); err != nil {
 		return fmt.Errorf("create cache: %w", err)
 	}
-	stop := b.reportEvery(e.part, "waiting for another process that does the same")
+	stop := s.reportEvery(e.part, "waiting for another process that does the same")
 	lock, err := filelock.Wait(ctx, e.folder()+".lock")
 	stop()
 	if err != nil {
@@ -53,18 +59,18 @@ func (b *builder) fill(ctx context.Context, e entry, doing string, work func(fol
 	}
 	defer func() { _ = lock.Close() }()
 	if e.use() {
-		b.report(e.part, "up to date")
+		s.report(e.part, "up to date")
 		return nil
 	}
-	b.report(e.part, "%s", doing)
+	s.report(e.part, "%s", doing)
 	began := time.Now()
-	stop = b.reportEvery(e.part, doing)
+	stop = s.reportEvery(e.part, doing)
 	err = e.create(work)
 	stop()
 	if err != nil {
 		return err
 	}
-	b.report(e.part, "ready after %s", time.Since(began).Round(time.Second))
+	s.report(e.part, "ready after %s", time.Since(began).Round(time.Second))
 	return e.removeUnused()
 }
 

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -150,45 +148,6 @@ type launch struct {
 	// env adds variables, or replaces them.
 	env   []string
 	ready func(context.Context) error
-}
-
-// boot starts a component for the first time. It chooses other ports if another process takes one first.
-func (t *Testbed) boot(ctx context.Context, name string, ports int, plan func(ports []int) launch) error {
-	const attempts = 5
-	var err error
-	for range attempts {
-		var chosen []int
-		if chosen, err = t.ports.Several(ports); err != nil {
-			return err
-		}
-		component := t.newComponent(name, plan(chosen))
-		began := time.Now()
-		if err = component.start(ctx); err == nil {
-			t.add(component)
-			t.progress("%-24s ready in %s", name, time.Since(began).Round(100*time.Millisecond))
-			return nil
-		}
-		var failed *StartError
-		if !errors.As(err, &failed) || !strings.Contains(failed.Tail, "address already in use") {
-			return err
-		}
-	}
-	return err
-}
-
-func (t *Testbed) newComponent(name string, l launch) *Component {
-	return &Component{
-		name: name,
-		spec: process.Spec{
-			Path: l.path,
-			Args: l.args,
-			Env:  append([]string{"HOME=" + t.options.Dir, "TMPDIR=" + os.TempDir(), "PATH=" + os.Getenv("PATH")}, l.env...),
-			Dir:  t.options.Dir,
-			Log:  filepath.Join(t.logDir(), name+".log"),
-		},
-		ready:   l.ready,
-		spawner: t.spawner,
-	}
 }
 
 // healthy returns a check of a health endpoint.

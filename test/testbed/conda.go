@@ -20,13 +20,13 @@ var packageManagers = []string{"micromamba", "mamba", "conda"}
 const installTimeout = 10 * time.Minute
 
 // install fills the cache with a release of conda-forge.
-func (b *builder) install(ctx context.Context, r release) error {
+func (s store) install(ctx context.Context, r release) error {
 	manager, err := findPackageManager()
 	if err != nil {
 		return err
 	}
 	doing := fmt.Sprintf("installing %s from conda-forge with %s", r.version, filepath.Base(manager))
-	return b.fill(ctx, r.entry, doing, func(folder string) error { return r.install(ctx, manager, folder) })
+	return s.fill(ctx, r.entry, doing, func(folder string) error { return r.install(ctx, manager, folder) })
 }
 
 func findPackageManager() (string, error) {

@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"k8s.io/client-go/rest"
-
 	"github.com/kick-dev/kick/test/internal/loopback"
 )
 
@@ -25,14 +23,23 @@ const (
 //go:embed auditpolicy.yaml
 var auditPolicy []byte
 
-func (t *Testbed) startEtcd(ctx context.Context) error {
-	return t.boot(ctx, Etcd, 2, func(ports []int) launch {
+// servers starts the programs of the control plane.
+type servers struct {
+	*supervisor
+	// enclosed is true for the testbed that runs beside a real node.
+	enclosed bool
+	// etcdURL is known once its port is.
+	etcdURL string
+}
+
+func (s *servers) startEtcd(ctx context.Context) error {
+	return s.boot(ctx, Etcd, 2, func(ports []int) launch {
 		client, peer := "http://"+local(ports[0]), "http://"+local(ports[1])
-		t.etcdURL = client
+		s.etcdURL = client
 		return launch{
-			path: t.options.Binaries.Etcd,
+			path: s.options.Binaries.Etcd,
 			args: []string{
-				"--data-dir=" + filepath.Join(t.options.Dir, "etcd"),
+				"--data-dir=" + filepath.Join(s.options.Dir, "etcd"),
 				"--listen-client-urls=" + client,
 				"--advertise-client-urls=" + client,
 				"--listen-peer-urls=" + peer,
@@ -48,59 +55,45 @@ func (t *Testbed) startEtcd(ctx context.Context) error {
 	})
 }
 
-func (t *Testbed) startAPIServer(ctx context.Context) error {
-	policy := t.auditPolicyFile()
+func (s *servers) startAPIServer(ctx context.Context) error {
+	policy := s.auditPolicyFile()
 	if err := os.WriteFile(policy, auditPolicy, 0o644); err != nil {
 		return fmt.Errorf("write audit policy: %w", err)
 	}
-	server, err := t.bootAPIServer(ctx, APIServer,
+	server, err := s.bootAPIServer(ctx, APIServer,
 		"--audit-policy-file="+policy,
-		"--audit-log-path="+t.auditLog(),
+		"--audit-log-path="+s.auditLog(),
 		// One file for the life of a testbed: marks in it are offsets.
 		"--audit-log-maxsize=100000",
 	)
 	if err != nil {
 		return err
 	}
-	t.server = server
-	return t.writeKubeconfigs()
-}
-
-// StartSecondAPIServer starts the component SecondAPIServer on the same etcd, and returns an administrator's access to it.
-// No other component uses this server, and it writes no audit log. Call it at most once.
-func (t *Testbed) StartSecondAPIServer(ctx context.Context) (*rest.Config, error) {
-	server, err := t.bootAPIServer(ctx, SecondAPIServer)
-	if err != nil {
-		return nil, err
-	}
-	config := t.RESTConfig()
-	config.Host = server
-	return config, nil
+	s.server = server
+	return s.writeKubeconfigs()
 }
 
 // bootAPIServer starts an API server for the first time and returns its URL.
-func (t *Testbed) bootAPIServer(ctx context.Context, name string, further ...string) (string, error) {
+func (s *servers) bootAPIServer(ctx context.Context, name string, further ...string) (string, error) {
 	var server string
-	err := t.boot(ctx, name, 1, func(ports []int) launch {
+	err := s.boot(ctx, name, 1, func(ports []int) launch {
 		url := "https://" + local(ports[0])
 		server = url
 		return launch{
-			path:  t.options.Binaries.APIServer,
-			args:  append(t.apiServerArguments(ports[0]), further...),
-			ready: func(ctx context.Context) error { return t.apiServerReady(ctx, url) },
+			path:  s.options.Binaries.APIServer,
+			args:  append(s.apiServerArguments(ports[0]), further...),
+			ready: func(ctx context.Context) error { return s.apiServerReady(ctx, url) },
 		}
 	})
 	return server, err
 }
 
-func (t *Testbed) auditPolicyFile() string { return filepath.Join(t.options.Dir, "audit-policy.yaml") }
+func (s *servers) auditPolicyFile() string { return filepath.Join(s.options.Dir, "audit-policy.yaml") }
 
-func (t *Testbed) egressFile() string { return filepath.Join(t.options.Dir, "egress.yaml") }
-
-func (t *Testbed) apiServerArguments(port int) []string {
-	c := t.credentials
+func (s *servers) apiServerArguments(port int) []string {
+	c := s.credentials
 	return append([]string{
-		"--etcd-servers=" + t.etcdURL,
+		"--etcd-servers=" + s.etcdURL,
 		"--secure-port=" + strconv.Itoa(port),
 		"--tls-cert-file=" + c.serverCertFile(),
 		"--tls-private-key-file=" + c.serverKeyFile(),
@@ -114,12 +107,12 @@ func (t *Testbed) apiServerArguments(port int) []string {
 		"--profiling=false",
 		// Without this flag, open watches block a stop.
 		"--shutdown-watch-termination-grace-period=5s",
-	}, t.argumentsForNodes()...)
+	}, s.argumentsForNodes()...)
 }
 
 // argumentsForNodes tell the API server how it meets Nodes and Pods.
-func (t *Testbed) argumentsForNodes() []string {
-	if t.enclosed {
+func (s *servers) argumentsForNodes() []string {
+	if s.enclosed {
 		return []string{
 			"--bind-address=0.0.0.0",
 			"--advertise-address=" + bridgeAddress,
@@ -131,24 +124,24 @@ func (t *Testbed) argumentsForNodes() []string {
 		"--bind-address=127.0.0.1",
 		"--advertise-address=" + advertiseAddress,
 		"--authorization-mode=RBAC",
-		"--egress-selector-config-file=" + t.egressFile(),
+		"--egress-selector-config-file=" + s.egressFile(),
 	}
 }
 
-func (t *Testbed) startControllerManager(ctx context.Context) error {
-	return t.boot(ctx, ControllerManager, 1, func(ports []int) launch {
-		kubeconfig := t.kubeconfigOf(userControllerManager)
+func (s *servers) startControllerManager(ctx context.Context) error {
+	return s.boot(ctx, ControllerManager, 1, func(ports []int) launch {
+		kubeconfig := s.kubeconfigOf(userControllerManager)
 		return launch{
-			path: t.options.Binaries.ControllerManager,
+			path: s.options.Binaries.ControllerManager,
 			args: append(servingArguments(kubeconfig, ports[0]),
-				"--service-account-private-key-file="+t.credentials.serviceAccountFile(),
-				"--root-ca-file="+t.credentials.caFile(),
+				"--service-account-private-key-file="+s.credentials.serviceAccountFile(),
+				"--root-ca-file="+s.credentials.caFile(),
 				// Each controller acts as its own service account, as in most
 				// real clusters.
 				"--use-service-account-credentials=true",
 				"--controllers=*",
 				// As root, the controller manager would create its default folder in /usr.
-				"--flex-volume-plugin-dir="+filepath.Join(t.options.Dir, "volume-plugins"),
+				"--flex-volume-plugin-dir="+filepath.Join(s.options.Dir, "volume-plugins"),
 				// A busy machine is no lost Node.
 				"--node-monitor-grace-period=5m",
 				"--kube-api-qps=500",
@@ -159,11 +152,11 @@ func (t *Testbed) startControllerManager(ctx context.Context) error {
 	})
 }
 
-func (t *Testbed) startScheduler(ctx context.Context) error {
-	return t.boot(ctx, Scheduler, 1, func(ports []int) launch {
-		kubeconfig := t.kubeconfigOf(userScheduler)
+func (s *servers) startScheduler(ctx context.Context) error {
+	return s.boot(ctx, Scheduler, 1, func(ports []int) launch {
+		kubeconfig := s.kubeconfigOf(userScheduler)
 		return launch{
-			path: t.options.Binaries.Scheduler,
+			path: s.options.Binaries.Scheduler,
 			args: append(servingArguments(kubeconfig, ports[0]),
 				"--kube-api-qps=500",
 				"--kube-api-burst=1000",
@@ -186,6 +179,6 @@ func servingArguments(kubeconfig string, port int) []string {
 }
 
 // apiServerReady asks as the admin, which also proves that tokens work.
-func (t *Testbed) apiServerReady(ctx context.Context, server string) error {
-	return loopback.Probe(ctx, server+"/readyz", http.Header{"Authorization": {"Bearer " + t.credentials.tokens[userAdmin]}})
+func (s *servers) apiServerReady(ctx context.Context, server string) error {
+	return loopback.Probe(ctx, server+"/readyz", http.Header{"Authorization": {"Bearer " + s.credentials.tokens[userAdmin]}})
 }

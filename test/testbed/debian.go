@@ -38,14 +38,14 @@ Acquire::Retries "1";
 `
 
 // containerRuntime returns the folder of containerd and of everything that it needs.
-func (b *builder) containerRuntime(ctx context.Context) (string, error) {
+func (s store) containerRuntime(ctx context.Context) (string, error) {
 	system, err := os.ReadFile("/etc/os-release")
 	if err != nil {
 		return "", fmt.Errorf("find the machine's release: %w", err)
 	}
 	sum := sha256.Sum256(fmt.Append(system, platform, debianPackages, runtimeFiles))
-	e := entry{b.cache, "runtime", fmt.Sprintf("%x", sum[:8])}
-	return e.folder(), b.fill(ctx, e, "unpacking containerd, runc, CNI plugins, iptables and busybox", func(folder string) error {
+	e := entry{s.cache, "runtime", fmt.Sprintf("%x", sum[:8])}
+	return e.folder(), s.fill(ctx, e, "unpacking containerd, runc, CNI plugins, iptables and busybox", func(folder string) error {
 		ctx, cancel := context.WithTimeout(ctx, installTimeout)
 		defer cancel()
 		scratch := filepath.Join(folder, "scratch")

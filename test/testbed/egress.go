@@ -27,21 +27,30 @@ func (l *lateResolver) Resolve(host string, port int) (string, error) {
 	return resolver.Resolve(host, port)
 }
 
-func (t *Testbed) listenForEgress(context.Context) error {
+// egressServer takes the connections of the API server to Services and Pods.
+type egressServer struct {
+	*site
+	// socketDir is short, because the path of a unix socket has to be.
+	socketDir string
+	resolver  lateResolver
+	proxy     *egress.Proxy
+}
+
+func (e *egressServer) listenForEgress(context.Context) error {
 	var err error
-	if t.socketDir, err = os.MkdirTemp("", "testbed-"); err != nil {
+	if e.socketDir, err = os.MkdirTemp("", "testbed-"); err != nil {
 		return fmt.Errorf("create folder for the egress socket: %w", err)
 	}
-	if err := os.WriteFile(t.egressFile(), []byte(t.egressConfiguration()), 0o644); err != nil {
+	if err := os.WriteFile(e.egressFile(), []byte(e.egressConfiguration()), 0o644); err != nil {
 		return fmt.Errorf("write egress configuration: %w", err)
 	}
-	t.proxy, err = egress.Listen(t.egressSocket(), &t.resolver)
+	e.proxy, err = egress.Listen(e.egressSocket(), &e.resolver)
 	return err
 }
 
-func (t *Testbed) egressSocket() string { return filepath.Join(t.socketDir, "egress.sock") }
+func (e *egressServer) egressSocket() string { return filepath.Join(e.socketDir, "egress.sock") }
 
-func (t *Testbed) egressConfiguration() string {
+func (e *egressServer) egressConfiguration() string {
 	return fmt.Sprintf(`apiVersion: apiserver.k8s.io/v1beta1
 kind: EgressSelectorConfiguration
 egressSelections:
@@ -51,5 +60,12 @@ egressSelections:
     transport:
       uds:
         udsName: %s
-`, t.egressSocket())
+`, e.egressSocket())
+}
+
+func (e *egressServer) close() error {
+	if e.proxy != nil {
+		e.proxy.Close()
+	}
+	return os.RemoveAll(e.socketDir) // An empty name is no error.
 }

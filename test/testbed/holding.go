@@ -54,13 +54,13 @@ func (h Hold) await() {
 	}
 }
 
-func (t *Testbed) installHoldingRuntime() error {
+func (r resident) installHoldingRuntime() error {
 	self, err := os.Executable()
-	return errors.Join(err, os.Symlink(self, t.nodeFile(holdingRole)))
+	return errors.Join(err, os.Symlink(self, r.nodeFile(holdingRole)))
 }
 
-func (t *Testbed) createHoldingRuntimeClass(ctx context.Context) error {
-	client, err := kubernetes.NewForConfig(t.RESTConfig())
+func (r resident) createHoldingRuntimeClass(ctx context.Context) error {
+	client, err := kubernetes.NewForConfig(r.RESTConfig())
 	if err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}

@@ -82,9 +82,9 @@ func BuildRealNode(ctx context.Context, options BuildOptions) (Binaries, error) 
 	return binaries, err
 }
 
-func (b *builder) nodeBinaries(ctx context.Context, r release) (NodeBinaries, error) {
-	e := entry{b.cache, "node", r.version + "-" + string(r.node[:12])}
-	err := b.fill(ctx, e, "installing the kubelet and kube-proxy "+r.version+" from conda-forge", func(folder string) error {
+func (s store) nodeBinaries(ctx context.Context, r release) (NodeBinaries, error) {
+	e := entry{s.cache, "node", r.version + "-" + string(r.node[:12])}
+	err := s.fill(ctx, e, "installing the kubelet and kube-proxy "+r.version+" from conda-forge", func(folder string) error {
 		manager, err := findPackageManager()
 		if err != nil {
 			return err
@@ -94,7 +94,7 @@ func (b *builder) nodeBinaries(ctx context.Context, r release) (NodeBinaries, er
 	if err != nil {
 		return NodeBinaries{}, fmt.Errorf("install the kubelet: %w", err)
 	}
-	runtime, err := b.containerRuntime(ctx)
+	runtime, err := s.containerRuntime(ctx)
 	if err != nil {
 		return NodeBinaries{}, fmt.Errorf("unpack the container runtime: %w", err)
 	}

@@ -36,13 +36,13 @@ const (
 )
 
 // startRegistry serves images from memory until the resident ends.
-func (t *Testbed) startRegistry(ctx context.Context) error {
+func (n NodeBinaries) startRegistry(ctx context.Context) error {
 	listener, err := net.Listen("tcp", NodeRegistry)
 	if err != nil {
 		return fmt.Errorf("start the registry: %w", err)
 	}
 	go func() { _ = http.Serve(listener, registry.New(registry.Logger(log.New(io.Discard, "", 0)))) }()
-	busybox := t.options.Binaries.Node.program("busybox")
+	busybox := n.program("busybox")
 	applets, err := output(exec.CommandContext(ctx, busybox, "--list"))
 	if err != nil {
 		return err

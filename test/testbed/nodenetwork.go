@@ -19,7 +19,7 @@ const (
 )
 
 // createNetwork adds no default route.
-func (t *Testbed) createNetwork(ctx context.Context) error {
+func (n NodeBinaries) createNetwork(ctx context.Context) error {
 	for _, arguments := range [][]string{
 		{"link", "set", "lo", "up"},
 		{"link", "add", bridge, "type", "bridge"},
@@ -29,7 +29,7 @@ func (t *Testbed) createNetwork(ctx context.Context) error {
 		{"link", "set", bridge, "up"},
 		{"route", "add", serviceRange, "dev", bridge},
 	} {
-		ip := exec.CommandContext(ctx, t.options.Binaries.Node.program("busybox"), append([]string{"ip"}, arguments...)...)
+		ip := exec.CommandContext(ctx, n.program("busybox"), append([]string{"ip"}, arguments...)...)
 		if _, err := run(ip); err != nil {
 			return fmt.Errorf("create the node's network: %w", err)
 		}

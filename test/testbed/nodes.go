@@ -30,22 +30,25 @@ func podRange(node int) string { return fmt.Sprintf("10.%d.0.0/16", 100+node) }
 // maxNodes keeps the Nodes' ranges below the testbed's own ranges.
 const maxNodes = 140
 
+// nodePool simulates the nodes of a testbed, and waits for nodes of either sort.
+type nodePool struct{ *supervisor }
+
 // startNodes starts KWOK and creates the Nodes.
-func (t *Testbed) startNodes(ctx context.Context) error {
-	stages, err := stageDocuments(t.options.Images)
+func (p nodePool) startNodes(ctx context.Context) error {
+	stages, err := stageDocuments(p.options.Images)
 	if err != nil {
 		return fmt.Errorf("render stages: %w", err)
 	}
-	file := filepath.Join(t.options.Dir, "stages.yaml")
-	content := strings.Join(append(stages, t.options.Stages...), "\n---\n")
+	file := filepath.Join(p.options.Dir, "stages.yaml")
+	content := strings.Join(append(stages, p.options.Stages...), "\n---\n")
 	if err := os.WriteFile(file, []byte(content), 0o644); err != nil {
 		return fmt.Errorf("write stages: %w", err)
 	}
-	err = t.boot(ctx, Kwok, 1, func(ports []int) launch {
+	err = p.boot(ctx, Kwok, 1, func(ports []int) launch {
 		return launch{
-			path: t.options.Binaries.Kwok,
+			path: p.options.Binaries.Kwok,
 			args: []string{
-				"--kubeconfig=" + t.kubeconfigOf(userKwok),
+				"--kubeconfig=" + p.kubeconfigOf(userKwok),
 				"--config=" + file,
 				"--manage-all-nodes=true",
 				// A stage keeps the Nodes alive instead: a Lease that a killed
@@ -60,7 +63,7 @@ func (t *Testbed) startNodes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return t.createNodes(ctx)
+	return p.createNodes(ctx)
 }
 
 // stageDocuments renders the testbed's own stages. They leave Pods that run as
@@ -108,12 +111,12 @@ func playedExpression(images map[string]string) (string, error) {
 	return fmt.Sprintf(".spec.containers[0].image | test(%s)", pattern), nil
 }
 
-func (t *Testbed) createNodes(ctx context.Context) error {
-	client, err := kubernetes.NewForConfig(t.configOf(userKwok))
+func (p nodePool) createNodes(ctx context.Context) error {
+	client, err := kubernetes.NewForConfig(p.configOf(userKwok))
 	if err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
-	for i := range t.options.Nodes {
+	for i := range p.options.Nodes {
 		node := newNode(i)
 		if _, err := client.CoreV1().Nodes().Create(ctx, node, metav1.CreateOptions{}); err != nil {
 			return fmt.Errorf("create Node %s: %w", node.Name, err)
@@ -146,21 +149,21 @@ func newNode(index int) *corev1.Node {
 }
 
 // awaitCluster waits until the cluster can run Pods.
-func (t *Testbed) awaitCluster(ctx context.Context) error {
+func (p nodePool) awaitCluster(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, bootTimeout)
 	defer cancel()
-	client, err := kubernetes.NewForConfig(t.configOf(userKwok))
+	client, err := kubernetes.NewForConfig(p.configOf(userKwok))
 	if err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
-	if err := poll.Until(ctx, bootTimeout, func() error { return t.checkCluster(ctx, client) }); err != nil {
-		return fmt.Errorf("wait for the cluster: %w; see the logs in %s", err, t.logDir())
+	if err := poll.Until(ctx, bootTimeout, func() error { return p.checkCluster(ctx, client) }); err != nil {
+		return fmt.Errorf("wait for the cluster: %w; see the logs in %s", err, p.logDir())
 	}
 	return nil
 }
 
 // checkCluster returns an error until the default service account exists and all Nodes take Pods.
-func (t *Testbed) checkCluster(ctx context.Context, client kubernetes.Interface) error {
+func (p nodePool) checkCluster(ctx context.Context, client kubernetes.Interface) error {
 	_, err := client.CoreV1().ServiceAccounts(metav1.NamespaceDefault).Get(ctx, "default", metav1.GetOptions{})
 	if err != nil {
 		return err
@@ -169,7 +172,7 @@ func (t *Testbed) checkCluster(ctx context.Context, client kubernetes.Interface)
 	if err != nil {
 		return err
 	}
-	if len(nodes.Items) < t.options.Nodes {
+	if len(nodes.Items) < p.options.Nodes {
 		return errors.New("some Nodes are missing")
 	}
 	for _, node := range nodes.Items {

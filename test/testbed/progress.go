@@ -2,15 +2,19 @@ package testbed
 
 import (
 	"fmt"
+	"io"
 	"strings"
 	"time"
 )
 
+// reporter tells how a build goes on.
+type reporter struct{ out io.Writer }
+
 // report writes a line of progress, also where an error has several. A build does
 // not fail for want of readers.
-func (b *builder) report(part, format string, arguments ...any) {
+func (r reporter) report(part, format string, arguments ...any) {
 	words := strings.Fields(fmt.Sprintf(format, arguments...))
-	_, _ = fmt.Fprintf(b.out, "%-12s %s\n", part, strings.Join(words, " "))
+	_, _ = fmt.Fprintf(r.out, "%-12s %s\n", part, strings.Join(words, " "))
 }
 
 // progressInterval is how long something may take without a word.
@@ -18,7 +22,7 @@ const progressInterval = 15 * time.Second
 
 // reportEvery writes a line of progress at an interval, until the returned
 // function is called.
-func (b *builder) reportEvery(part, doing string) (stop func()) {
+func (r reporter) reportEvery(part, doing string) (stop func()) {
 	began, done, ended := time.Now(), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -29,7 +33,7 @@ func (b *builder) reportEvery(part, doing string) (stop func()) {
 			case <-done:
 				return
 			case <-ticker.C:
-				b.report(part, "%s (%s)", doing, time.Since(began).Round(time.Second))
+				r.report(part, "%s (%s)", doing, time.Since(began).Round(time.Second))
 			}
 		}
 	}()

@@ -45,55 +45,56 @@ func reside() error {
 	if err := errors.Join(serverErr, registryErr, json.Unmarshal([]byte(os.Args[1]), &options)); err != nil {
 		return fmt.Errorf("take over from the owner: %w", err)
 	}
-	t := &Testbed{
-		options:    Options{Dir: options.Dir, Binaries: options.Binaries, CertManager: options.CertManager, Nodes: 1, Out: os.Stdout},
-		components: map[string]*Component{},
-		spawner:    process.NewSpawner(),
-		enclosed:   true,
-	}
-	if err := t.startEnclosed(context.Background()); err != nil {
+	r := resident{newTestbed(Options{
+		Dir: options.Dir, Binaries: options.Binaries, CertManager: options.CertManager, Nodes: 1, Out: os.Stdout,
+	})}
+	r.spawner, r.servers.enclosed = process.NewSpawner(), true
+	if err := r.startEnclosed(context.Background()); err != nil {
 		return err
 	}
-	if err := t.publish(server.Addr(), registry.Addr()); err != nil {
+	if err := r.publish(server.Addr(), registry.Addr()); err != nil {
 		return fmt.Errorf("publish the node's address: %w", err)
 	}
 	failed := make(chan error)
-	go func() { failed <- forward(server, strings.TrimPrefix(t.server, "https://")) }()
+	go func() { failed <- forward(server, strings.TrimPrefix(r.server, "https://")) }()
 	go func() { failed <- forward(registry, NodeRegistry) }()
 	return <-failed
 }
 
-func (t *Testbed) startEnclosed(ctx context.Context) error {
+// resident is the testbed that runs in the enclosure, beside a real node.
+type resident struct{ *Testbed }
+
+func (r resident) startEnclosed(ctx context.Context) error {
 	return inOrder(
-		t.prepare,
-		t.createNetwork,
-		t.configureNode,
+		r.prepare,
+		r.options.Binaries.Node.createNetwork,
+		r.configureNode,
 		together(
-			inOrder(t.startEtcd, t.startAPIServer),
-			inOrder(t.startRegistry, t.startContainerd),
+			inOrder(r.servers.startEtcd, r.servers.startAPIServer),
+			inOrder(r.options.Binaries.Node.startRegistry, r.startContainerd),
 		),
 		together(
-			t.startControllerManager,
-			t.startScheduler,
-			t.startRealKubelet,
-			t.startKubeProxy,
-			t.createHoldingRuntimeClass,
-			t.startCertManager,
+			r.servers.startControllerManager,
+			r.servers.startScheduler,
+			r.startRealKubelet,
+			r.startKubeProxy,
+			r.createHoldingRuntimeClass,
+			r.servers.startCertManager,
 		),
-		t.awaitCluster,
+		r.nodes.awaitCluster,
 	)(ctx)
 }
 
 // publish points the administrator's kubeconfig at the machine's side of the API server, and tells the owner that the node is ready.
-func (t *Testbed) publish(server, registry net.Addr) error {
-	access := t.RESTConfig()
+func (r resident) publish(server, registry net.Addr) error {
+	access := r.RESTConfig()
 	access.Host = "https://" + server.String()
-	if err := kubeconfig.Write(t.Kubeconfig(), "", access); err != nil {
+	if err := kubeconfig.Write(r.Kubeconfig(), "", access); err != nil {
 		return err
 	}
-	address, err := json.Marshal(nodeAddress{Binaries: t.options.Binaries, Registry: registry.String()})
+	address, err := json.Marshal(nodeAddress{Binaries: r.options.Binaries, Registry: registry.String()})
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(addressFile(t.options.Dir), address, 0o644)
+	return os.WriteFile(addressFile(r.options.Dir), address, 0o644)
 }

@@ -4,17 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 
-	"github.com/kick-dev/kick/test/internal/loopback"
 	"github.com/kick-dev/kick/test/internal/process"
 	"github.com/kick-dev/kick/test/testbed/internal/egress"
 	"github.com/kick-dev/kick/test/testbed/internal/kubelet"
@@ -22,29 +20,23 @@ import (
 
 // Testbed is a running control plane.
 type Testbed struct {
-	options     Options
-	lock        *os.File
-	spawner     *process.Spawner
-	ports       loopback.Ports
-	credentials *credentials
-	// enclosed is true for the testbed that runs beside a real node.
-	enclosed bool
+	*supervisor
+	lock    *os.File
+	servers servers
+	nodes   nodePool
+	egress  egressServer
 
-	mu         sync.Mutex
-	components map[string]*Component
-
-	// etcdURL and server are known once the ports are.
-	etcdURL string
-	server  string
-
-	// socketDir is short, because the path of a unix socket has to be.
-	socketDir string
-	resolver  lateResolver
-	proxy     *egress.Proxy
 	kubelet   *kubelet.Kubelet
 	informers informers.SharedInformerFactory
 	halt      chan struct{}
 	stop      sync.Once
+}
+
+func newTestbed(options Options) *Testbed {
+	s := &supervisor{site: &site{options: options}, components: map[string]*Component{}}
+	return &Testbed{
+		supervisor: s, servers: servers{supervisor: s}, nodes: nodePool{s}, egress: egressServer{site: s.site}, halt: make(chan struct{}),
+	}
 }
 
 // Start starts a testbed and returns when it is ready for use. When it fails or
@@ -54,7 +46,7 @@ func Start(ctx context.Context, options Options) (*Testbed, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start testbed: %w", err)
 	}
-	t := &Testbed{options: options, components: map[string]*Component{}, halt: make(chan struct{})}
+	t := newTestbed(options)
 	if err := t.start(ctx); err != nil {
 		return nil, errors.Join(err, t.Stop(context.WithoutCancel(ctx)))
 	}
@@ -65,17 +57,17 @@ func (t *Testbed) start(ctx context.Context) error {
 	return inOrder(
 		t.claim,
 		t.prepare,
-		t.listenForEgress,
-		t.startEtcd,
-		t.startAPIServer,
+		t.egress.listenForEgress,
+		t.servers.startEtcd,
+		t.servers.startAPIServer,
 		together(
-			t.startControllerManager,
-			t.startScheduler,
+			t.servers.startControllerManager,
+			t.servers.startScheduler,
 			t.startKubelet,
-			t.startNodes,
-			t.startCertManager,
+			t.nodes.startNodes,
+			t.servers.startCertManager,
 		),
-		t.awaitCluster,
+		t.nodes.awaitCluster,
 	)(ctx)
 }
 
@@ -158,7 +150,7 @@ func (t *Testbed) startKubelet(context.Context) error {
 	if err != nil {
 		return err
 	}
-	t.resolver.set(egress.NewServices(t.informers, t.kubelet.Address))
+	t.egress.resolver.set(egress.NewServices(t.informers, t.kubelet.Address))
 	t.informers.Start(t.halt)
 	t.informers.WaitForCacheSync(t.halt)
 	return nil
@@ -189,13 +181,7 @@ func (t *Testbed) shutDown(ctx context.Context) error {
 	if t.spawner != nil {
 		t.spawner.Close()
 	}
-	if t.proxy != nil {
-		t.proxy.Close()
-	}
-	var problems []error
-	if t.socketDir != "" {
-		problems = append(problems, os.RemoveAll(t.socketDir))
-	}
+	problems := []error{t.egress.close()}
 	if t.lock != nil {
 		problems = append(problems, t.lock.Close())
 	}
@@ -203,42 +189,14 @@ func (t *Testbed) shutDown(ctx context.Context) error {
 	return errors.Join(problems...)
 }
 
-// Component returns the handle of a component, by one of the constants. It
-// panics for a component that the testbed does not have.
-func (t *Testbed) Component(name string) *Component {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	component, ok := t.components[name]
-	if !ok {
-		panic(fmt.Sprintf("testbed has no component %q", name))
+// StartSecondAPIServer starts the component SecondAPIServer on the same etcd, and returns an administrator's access to it.
+// No other component uses this server, and it writes no audit log. Call it at most once.
+func (t *Testbed) StartSecondAPIServer(ctx context.Context) (*rest.Config, error) {
+	server, err := t.servers.bootAPIServer(ctx, SecondAPIServer)
+	if err != nil {
+		return nil, err
 	}
-	return component
-}
-
-func (t *Testbed) add(component *Component) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.components[component.name] = component
-}
-
-// Dir is the testbed's folder.
-func (t *Testbed) Dir() string { return t.options.Dir }
-
-func (t *Testbed) logDir() string { return filepath.Join(t.options.Dir, "logs") }
-
-func (t *Testbed) progress(format string, arguments ...any) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	_, _ = fmt.Fprintf(t.options.Out, format+"\n", arguments...)
-}
-
-// Components lists the components of the testbed.
-func (t *Testbed) Components() []*Component {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	var all []*Component
-	for _, name := range slices.Sorted(maps.Keys(t.components)) {
-		all = append(all, t.components[name])
-	}
-	return all
+	config := t.RESTConfig()
+	config.Host = server
+	return config, nil
 }

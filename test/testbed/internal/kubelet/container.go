@@ -2,8 +2,6 @@ package kubelet
 
 import (
 	"context"
-	"fmt"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -23,10 +21,9 @@ const (
 
 // container runs one container of a Pod, and follows the Pod's restart policy. Without an executable it only reports that it runs.
 type container struct {
-	worker     *worker
-	spec       corev1.Container
-	executable string
-	ports      map[int32]int
+	worker *worker
+	spec   corev1.Container
+	placed *placement
 
 	mu       sync.Mutex
 	process  *process.Process
@@ -38,24 +35,18 @@ type container struct {
 }
 
 func newContainer(w *worker, spec corev1.Container, executable string) *container {
-	c := &container{worker: w, spec: spec, executable: executable, ports: map[int32]int{}}
+	c := &container{worker: w, spec: spec, placed: &placement{worker: w, spec: spec, executable: executable, ports: map[int32]int{}}}
 	c.state.Waiting = &corev1.ContainerStateWaiting{Reason: w.waitingReason()}
 	return c
 }
 
-func (c *container) logFile() string {
-	pod := c.worker.pod.Load()
-	name := fmt.Sprintf("%s_%s_%s.log", pod.Namespace, pod.Name, c.spec.Name)
-	return filepath.Join(c.worker.kubelet.LogDir, name)
-}
-
 // run blocks until the container has ended for good.
 func (c *container) run(ctx context.Context) {
-	if c.executable == "" {
+	if c.placed.executable == "" {
 		c.pretend()
 		return
 	}
-	defer c.releasePorts()
+	defer c.placed.releasePorts()
 	backoff := firstBackoff
 	for !c.worker.isEnding() {
 		began := time.Now()
@@ -98,7 +89,7 @@ func (c *container) pretend() {
 
 // launch starts the process.
 func (c *container) launch() error {
-	spec, err := c.processSpec()
+	spec, err := c.placed.processSpec()
 	if err != nil {
 		return err
 	}

@@ -17,19 +17,19 @@ import (
 // environment resolves the variables of a container as a kubelet does; values
 // may refer to variables before them. Literal values are placed on this machine
 // by place.
-func (c *container) environment(place func(string) string) (map[string]string, error) {
+func (p *placement) environment(place func(string) string) (map[string]string, error) {
 	all := map[string]string{}
-	for _, source := range c.spec.EnvFrom {
-		if err := c.importAll(all, source); err != nil {
+	for _, source := range p.spec.EnvFrom {
+		if err := p.importAll(all, source); err != nil {
 			return nil, err
 		}
 	}
-	for _, variable := range c.spec.Env {
+	for _, variable := range p.spec.Env {
 		if variable.ValueFrom == nil {
 			all[variable.Name] = place(expand(variable.Value, all))
 			continue
 		}
-		value, found, err := c.valueFrom(variable.ValueFrom)
+		value, found, err := p.valueFrom(variable.ValueFrom)
 		if err != nil {
 			return nil, fmt.Errorf("resolve variable %s: %w", variable.Name, err)
 		}
@@ -40,8 +40,8 @@ func (c *container) environment(place func(string) string) (map[string]string, e
 	return all, nil
 }
 
-func (c *container) importAll(all map[string]string, source corev1.EnvFromSource) error {
-	volumes, namespace := c.worker.volumes, c.worker.pod.Load().Namespace
+func (p *placement) importAll(all map[string]string, source corev1.EnvFromSource) error {
+	volumes, namespace := p.worker.volumes, p.worker.pod.Load().Namespace
 	var content payload
 	var err error
 	switch {
@@ -59,22 +59,22 @@ func (c *container) importAll(all map[string]string, source corev1.EnvFromSource
 	return nil
 }
 
-func (c *container) valueFrom(source *corev1.EnvVarSource) (value string, found bool, err error) {
-	pod := c.worker.pod.Load()
+func (p *placement) valueFrom(source *corev1.EnvVarSource) (value string, found bool, err error) {
+	pod := p.worker.pod.Load()
 	switch {
 	case source.FieldRef != nil:
-		value, err = fieldValue(pod, c.worker.ip, source.FieldRef.FieldPath)
+		value, err = fieldValue(pod, p.worker.ip, source.FieldRef.FieldPath)
 		return value, err == nil, err
 	case source.ResourceFieldRef != nil:
-		value, err = resourceValue(pod, c.spec.Name, source.ResourceFieldRef)
+		value, err = resourceValue(pod, p.spec.Name, source.ResourceFieldRef)
 		return value, err == nil, err
 	case source.SecretKeyRef != nil:
 		ref := source.SecretKeyRef
-		content, err := c.worker.volumes.secret(pod.Namespace, ref.Name, nil, ref.Optional)
+		content, err := p.worker.volumes.secret(pod.Namespace, ref.Name, nil, ref.Optional)
 		return keyOf(content, ref.Key, ref.Optional, err)
 	case source.ConfigMapKeyRef != nil:
 		ref := source.ConfigMapKeyRef
-		content, err := c.worker.volumes.configMap(pod.Namespace, ref.Name, nil, ref.Optional)
+		content, err := p.worker.volumes.configMap(pod.Namespace, ref.Name, nil, ref.Optional)
 		return keyOf(content, ref.Key, ref.Optional, err)
 	default:
 		return "", false, errors.New("unknown source")

@@ -7,9 +7,9 @@ import (
 )
 
 // newPlaced is a container with one mapped port and nested mounts.
-func newPlaced() *container {
+func newPlaced() *placement {
 	w := &worker{ip: "10.244.0.7", volumes: newVolumes(nil, "/real", "")}
-	return &container{
+	return &placement{
 		worker: w,
 		spec: corev1.Container{VolumeMounts: []corev1.VolumeMount{
 			{Name: "etc", MountPath: "/etc/kick"},

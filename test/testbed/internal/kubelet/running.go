@@ -1,7 +1,6 @@
 package kubelet
 
 import (
-	"maps"
 
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -50,8 +49,8 @@ func (c *container) running() (Running, bool) {
 		Namespace: pod.Namespace,
 		Pod:       pod.Name,
 		Container: c.spec.Name,
-		Ports:     maps.Clone(c.ports),
-		Log:       c.logFile(),
+		Ports:     c.placed.localPorts(),
+		Log:       c.placed.logFile(),
 		Process:   c.process,
 	}, true
 }

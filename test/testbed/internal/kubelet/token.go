@@ -74,13 +74,13 @@ func (k *Kubelet) requestToken(ctx context.Context, pod *corev1.Pod, key tokenKe
 
 // kubeconfig writes the file that leads a container to the API server with the
 // token that is mounted into it. A Pod without such a mount gets none.
-func (c *container) kubeconfig(server string) (path string, err error) {
-	mount, ok := c.pathOf(tokenMount)
+func (p *placement) kubeconfig(server string) (path string, err error) {
+	mount, ok := p.pathOf(tokenMount)
 	if !ok {
 		return "", nil
 	}
 	access := &rest.Config{Host: server, BearerTokenFile: filepath.Join(mount, "token")}
 	access.CAFile = filepath.Join(mount, "ca.crt")
-	path = filepath.Join(c.worker.dir, c.spec.Name+".kubeconfig")
-	return path, kubeconfig.Write(path, c.worker.pod.Load().Namespace, access)
+	path = filepath.Join(p.worker.dir, p.spec.Name+".kubeconfig")
+	return path, kubeconfig.Write(path, p.worker.pod.Load().Namespace, access)
 }
