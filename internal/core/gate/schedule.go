@@ -44,7 +44,7 @@ func outsideSchedule(input Input) *Block {
 		block.OpensAt = opening.At.Format(time.RFC3339)
 		block.RecheckAt = opening.At
 		which := ", which opens"
-		if opensBefore(input, opening.At) {
+		if len(schedules) > 1 && opensBefore(input, opening.At) {
 			which = "; all schedules that hold for the workload are open"
 		}
 		block.Message = fmt.Sprintf("outside the schedule of policy %s%s at %s", names, which, block.OpensAt)
@@ -80,7 +80,7 @@ func opensBefore(input Input, all time.Time) bool {
 // whyNeverOpen names the schedule that never opens, or the schedules that are never open together.
 func whyNeverOpen(input Input) string {
 	for _, policy := range input.Scope.Policies {
-		if policy.Schedule.NextOpening(input.Now).Never {
+		if len(input.Scope.Policies) == 1 || policy.Schedule.NextOpening(input.Now).Never { // A lone schedule was just searched.
 			return fmt.Sprintf("the schedule of policy %s does not open", policy.Name)
 		}
 	}

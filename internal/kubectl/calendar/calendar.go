@@ -4,6 +4,7 @@ package calendar
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -68,6 +69,10 @@ func Of(of v1alpha1.Policy, now time.Time, days int, zone *time.Location) Calend
 	}
 	c.Openings, c.All = parsed.Schedule.Openings(c.Days[0].From, c.Days[days-1].To)
 	freezes, all := parsed.Schedule.Denied().Openings(c.Days[0].From, c.Days[days-1].To)
+	if !c.All && len(c.Openings) > 0 { // The days beyond the list would look closed.
+		last := c.Openings[len(c.Openings)-1].To
+		c.Days = slices.DeleteFunc(c.Days, func(d Day) bool { return d.To.After(last) && d.From.After(now) })
+	}
 	c.All = c.All && all
 	for i := range c.Days {
 		d := &c.Days[i]

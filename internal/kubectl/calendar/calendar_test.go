@@ -165,3 +165,14 @@ func TestNamesAreEscaped(t *testing.T) {
 		t.Error("a name becomes a part of the page")
 	}
 }
+
+func TestACalendarEndsWhereItsListOfOpeningsDoes(t *testing.T) {
+	var windows []v1alpha1.Window
+	for range 32 {
+		windows = append(windows, window(v1alpha1.WindowAllow, "* * * * *", "30s", "Europe/Berlin"))
+	}
+	c := calendar.Of(policyWith(v1alpha1.KickPolicySpec{}, windows...), time.Date(2026, 8, 5, 12, 0, 0, 0, time.UTC), 30, nil)
+	if c.All || len(c.Days) != 3 || len(c.Days[2].Open) != 24*60 {
+		t.Errorf("%d days, all: %t", len(c.Days), c.All)
+	}
+}
