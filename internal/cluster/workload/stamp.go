@@ -152,7 +152,8 @@ func recordSteps(workload *Workload, record string) []operation {
 	case record == "":
 		return nil
 	case len(workload.object.GetAnnotations()) == 0:
-		return []operation{{Op: "test", Path: annotations}, {Op: "add", Path: annotations, Value: map[string]string{displaced.Annotation: record}}}
+		only := map[string]string{displaced.Annotation: record}
+		return []operation{{Op: "test", Path: annotations}, {Op: "add", Path: annotations, Value: only}}
 	default:
 		return []operation{{Op: "add", Path: annotations + "/" + strings.ReplaceAll(displaced.Annotation, "/", "~1"), Value: record}}
 	}

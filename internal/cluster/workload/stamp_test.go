@@ -13,6 +13,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/displaced"
 )
 
 // A cache that lags behind does not come about on demand, so what the API server has is changed here after the cache was
@@ -89,5 +90,27 @@ func TestAWorkloadFromALaggingCacheIsStampedIfNoJudgedFieldDiffers(t *testing.T)
 				t.Errorf("the template has the annotations %v: another one was lost", annotations)
 			}
 		})
+	}
+}
+
+func TestAStampRecordsTheForeignValueThatItDisplacesAndKeepsTheRecord(t *testing.T) {
+	const own = "2026-08-06T12:00:00.5Z"
+	for present, recorded := range map[string]bool{"2020-01-01T00:00:00Z": true, "2020-01-01T00:00:00.5Z": false} {
+		object := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "1", Generation: 3}}
+		object.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: present}
+		server := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(object).Build()
+		key := []byte("key")
+		workloads := &workload.Client{Live: server, Writer: server, SigningKey: func() []byte { return key }}
+		for _, stamp := range []string{"2026-08-06T11:00:00.5Z", own} {
+			live, _ := workload.Of(object)
+			if err := errors.Join(workloads.Stamp(t.Context(), live, stamp),
+				server.Get(t.Context(), client.ObjectKeyFromObject(object), object)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		record := displaced.In(object.Annotations)
+		if got := record.Has(present) && record.By == own && record.Genuine(key, "shop/Deployment/web"); got != recorded {
+			t.Errorf("after %s the record is %+v", present, record)
+		}
 	}
 }
