@@ -24,6 +24,9 @@ import (
 //
 // +kubebuilder:rbac:groups=authorization.k8s.io,resources=localsubjectaccessreviews,verbs=create
 
+// restoredLabel marks what Velero restores. A backup holds requests if they were made without the label that keeps them out.
+const restoredLabel = "velero.io/restore-name"
+
 // kickRequestPath is where the API server finds the validator of requests.
 const kickRequestPath = "/validate-kick-dev-v1alpha1-kickrequest"
 
@@ -73,6 +76,9 @@ func (v *kickRequestValidator) validate(
 	targetFaults, err := v.validateTarget(ctx, judged)
 	if err != nil {
 		return apierrors.NewInternalError(err) // Any other error would count as a verdict.
+	}
+	if len(targetFaults) > 0 && judged.Labels[restoredLabel] != "" { // KICK discards a request of an earlier workload unread.
+		return invalid("KickRequest", judged.Name, faults)
 	}
 	manualFaults, err := v.validateManual(ctx, old, judged)
 	if err != nil {
