@@ -114,7 +114,8 @@ const mostOverlaps = 8
 
 func atOverlap(a advised) []string {
 	var advice []string
-	for _, other := range slices.SortedFunc(slices.Values(a.policies), func(p, q policy.Policy) int { return cmp.Compare(p.Name, q.Name) }) {
+	byName := func(p, q policy.Policy) int { return cmp.Compare(p.Name, q.Name) }
+	for _, other := range slices.SortedFunc(slices.Values(a.policies), byName) {
 		var shared []string
 		for _, workload := range a.selected {
 			// A suspended policy or a dry run does not apply beside an active policy.

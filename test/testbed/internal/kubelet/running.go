@@ -1,7 +1,6 @@
 package kubelet
 
 import (
-
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/test/internal/process"
