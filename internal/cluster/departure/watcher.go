@@ -59,7 +59,8 @@ func (w *Watcher) sawEnd(ctx context.Context, pod types.NamespacedName, version 
 	unfinished := fields.AndSelectors(fields.OneTermEqualSelector("metadata.name", pod.Name),
 		fields.OneTermNotEqualSelector("status.phase", string(corev1.PodSucceeded)),
 		fields.OneTermNotEqualSelector("status.phase", string(corev1.PodFailed)))
-	stream, err := w.pods.Namespace(pod.Namespace).Watch(ctx, metav1.ListOptions{FieldSelector: unfinished.String(), ResourceVersion: version})
+	options := metav1.ListOptions{FieldSelector: unfinished.String(), ResourceVersion: version}
+	stream, err := w.pods.Namespace(pod.Namespace).Watch(ctx, options)
 	if err != nil {
 		log.FromContext(ctx).V(1).Info("cannot watch a Pod that shuts down", "pod", pod.Name, "error", err.Error())
 		return false

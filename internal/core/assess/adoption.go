@@ -23,8 +23,8 @@ func adoptionOf(s *subject) Adoption {
 	covered, awaited := stored.Coverage(s.Restart).Changes, stored.Changes(s.status.Causes)
 	for source, at := range s.Changes {
 		// A first sight counts if it shows a new source, or a source that the request knew before its record was lost.
-		debut := s.facts.Debuts[source]
-		unmet := !s.facts.FirstSights[source].IsZero() && (debut == nil || !debut.Source) && covered[source].IsZero() && awaited[source].IsZero()
+		debut, known := s.facts.Debuts[source], !covered[source].IsZero() || !awaited[source].IsZero()
+		unmet := !s.facts.FirstSights[source].IsZero() && (debut == nil || !debut.Source) && !known
 		restarted := s.Stamp != Undecided && !at.After(covered[source])
 		if !restarted && (unmet || !at.After(adoption.At)) {
 			adoption.Trusted[source] = at

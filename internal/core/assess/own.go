@@ -95,7 +95,8 @@ func stuck(s *subject) Assessment {
 // after they have seen new Pods fail. The pause for a tool grows with each attempt, and the last attempt has none.
 func stampGone(s *subject) Assessment {
 	late := !s.now.Before(s.Restart.StartedAt.Add(quickRollout))
-	if underWay := s.Stage == stored.RollingOut || s.Stage == stored.PausedMidway; s.Stamp == Removed && late && underWay && len(s.Open) == 0 {
+	midway := s.Stage == stored.RollingOut || s.Stage == stored.PausedMidway
+	if s.Stamp == Removed && late && midway && len(s.Open) == 0 {
 		return takenBack(s)
 	}
 	pause := removalPause

@@ -98,7 +98,8 @@ func standingStill(s *subject, p pace) pace {
 
 func recordOf(revision string, counts rollout.Progress, at time.Time) *v1alpha1.Progress {
 	return &v1alpha1.Progress{
-		Revision: revision, MadeAt: metav1.NewMicroTime(at), Replaced: counts.Replaced, Available: counts.Available, Remaining: counts.Remaining,
+		Revision: revision, MadeAt: metav1.NewMicroTime(at),
+		Replaced: counts.Replaced, Available: counts.Available, Remaining: counts.Remaining,
 	}
 }
 
@@ -132,6 +133,7 @@ func otherStep(s *subject) (time.Time, Need) {
 		return time.Time{}, NeedStragglers
 	default:
 		watched := s.now.Add(min(shortestWatch, deadline/2) - deadline)
-		return instant.Plausible(s.now, s.evidence.CreatedAt, s.evidence.Revision.CreatedAt, s.facts.Stragglers.MovedAt, watched), NeedNothing
+		made := instant.Plausible(s.now, s.evidence.CreatedAt, s.evidence.Revision.CreatedAt)
+		return instant.Plausible(s.now, made, s.facts.Stragglers.MovedAt, watched), NeedNothing
 	}
 }

@@ -85,11 +85,16 @@ func (s *subject) fullEvidence() freshness.Evidence {
 		evidence.Judged = stored.Coverage(s.Restart)
 	}
 	// The workload may have taken over older Pods during a wait, and a former leader may have found such Pods.
-	evidence.Waited = s.Stage.Delayed() || s.status.Waited != nil || s.Stage.Executing() && s.Restart != nil && s.Restart.WaitedFor != ""
+	evidence.Waited = s.hasWaited()
 	if evidence.Waited || s.Stage == stored.Reading || s.Stage.Executing() && len(evidence.Carried.Changes) == 0 {
 		evidence.NoneOlder = time.Time{}
 	}
 	return evidence
+}
+
+// hasWaited reports whether the restart was held back beyond its quiet period.
+func (s *subject) hasWaited() bool {
+	return s.Stage.Delayed() || s.status.Waited != nil || s.Stage.Executing() && s.Restart != nil && s.Restart.WaitedFor != ""
 }
 
 // is concludes the assessment.

@@ -93,7 +93,7 @@ func TestASourceIsRebornOnceItHasReplacedAnImmutableOne(t *testing.T) {
 }
 
 func TestKeysReturnWhateverTheOtherKeysDo(t *testing.T) {
-	minute := func(n time.Duration) time.Time { return at(n * time.Minute) }
+	minute := func(n int) time.Time { return at(time.Duration(n) * time.Minute) }
 	values := func(a, b string) map[string]string { return map[string]string{"a": a, "b": b} }
 	source := life{}.with(values("1", "1")).with(values("1", "2")).with(values("2", "2")).with(values("1", "2"))
 	rotated := life{}.with(values("1", "1")).with(values("2", "2")).with(values("1", "3"))

@@ -54,7 +54,8 @@ func (r restart) pass(input gate.Input) Step {
 	case r.Rollout.Paused:
 		return r.awaitResume()
 	case len(facts.Unread) > 0 || facts.Unobserved: // Another source may have changed too, or lack a key that new Pods need.
-		step := r.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "reading "+cmp.Or(strings.Join(facts.Unread, ", "), "new sources"))
+		unread := cmp.Or(strings.Join(facts.Unread, ", "), "new sources")
+		step := r.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "reading "+unread)
 		step.RecheckAt = r.now.Add(readPause)
 		return step
 	case !facts.Live:
@@ -74,7 +75,8 @@ func (r restart) stamp(canary string) Step {
 		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Wish != nil, Canary: canary, Streak: r.streak(),
 	}
 	cover(due, r.Changes)
-	same := r.Restart != nil && equality.Semantic.DeepEqual(r.Restart.Covers, due.Covers) && r.Restart.CoversThrough.Equal(due.CoversThrough)
+	same := r.Restart != nil && equality.Semantic.DeepEqual(r.Restart.Covers, due.Covers) &&
+		r.Restart.CoversThrough.Equal(due.CoversThrough)
 	switch {
 	case same && r.Stamp == assess.Decided && r.Stage.Executing():
 		return r.retry()

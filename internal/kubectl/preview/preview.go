@@ -193,7 +193,7 @@ func (r Report) writeRestarts(w *text.Writer) {
 	}
 	if len(unseen) > 0 {
 		w.Line("These restarts rest on a first sight alone: %s.", strings.Join(unseen, ", "))
-		w.Line("KICK knows only when their sources were last written, perhaps just a label. If the Pods are fresh, set spec.adoption: Trust.")
+		w.Line("The last write of their sources may have changed only a label. If the Pods are fresh, set spec.adoption: Trust.")
 	}
 }
 
