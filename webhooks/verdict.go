@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
@@ -80,7 +82,7 @@ type verdict struct {
 func judge(w write) verdict {
 	deciding, guarded := policy.Strictest(w.guards)
 	switch {
-	case w.updated == nil && w.old == nil, w.updated != nil && w.old != nil && *w.updated == *w.old:
+	case ptr.Equal(w.old, w.updated):
 		return verdict{rule: ruleUnchanged}
 	case w.updated == nil:
 		return verdict{rule: ruleRemoved}

@@ -58,7 +58,8 @@ func (w *Workload) Manifest() gitops.Manifest {
 	for _, entry := range w.object.GetManagedFields() {
 		if entry.Manager != v1alpha1.FieldManager && holds(entry, `"f:template"`) {
 			manifest.Writers = append(manifest.Writers, gitops.Writer{
-				Manager: entry.Manager, Applies: entry.Operation == metav1.ManagedFieldsOperationApply, HoldsStamp: holds(entry, stampField),
+				Manager: entry.Manager, Applies: entry.Operation == metav1.ManagedFieldsOperationApply,
+				HoldsStamp: holds(entry, stampField),
 			})
 		}
 	}
