@@ -119,6 +119,8 @@ const (
 	ReasonQuietPeriod = "QuietPeriod"
 	// ReasonDisruptionBudget (WaitingForGate): a PodDisruptionBudget of the workload has no room, because Pods are missing.
 	ReasonDisruptionBudget = "DisruptionBudget"
+	// ReasonHelmInProgress (WaitingForGate): Helm installs, upgrades or rolls back the release that owns the workload.
+	ReasonHelmInProgress = "HelmInProgress"
 	// ReasonAwaitingCanary (WaitingForGate): another workload tries the change first.
 	ReasonAwaitingCanary = "AwaitingCanary"
 	// ReasonCanaryFailed (WaitingForGate): the workload that tried the change first has failed.

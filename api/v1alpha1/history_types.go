@@ -45,6 +45,11 @@ type RestartRecord struct {
 	// +optional
 	Result string `json:"result,omitempty"`
 
+	// served is true if a Pod was available when the restart succeeded. The rollout of a workload without Pods proves nothing.
+	//
+	// +optional
+	Served bool `json:"served,omitempty"`
+
 	// failure is the beginning of the message with which the request failed. It stays if the restart succeeds after all.
 	//
 	// +optional

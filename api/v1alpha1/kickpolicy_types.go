@@ -104,6 +104,19 @@ const (
 	BudgetsIgnore BudgetMode = "Ignore"
 )
 
+// HelmMode says whether restarts wait for Helm.
+//
+// +kubebuilder:validation:Enum=Wait;Ignore
+type HelmMode string
+
+// The modes.
+const (
+	// HelmWait waits while Helm works on the release.
+	HelmWait HelmMode = "Wait"
+	// HelmIgnore restarts regardless, unless another policy of the workload waits for Helm.
+	HelmIgnore HelmMode = "Ignore"
+)
+
 // GitOps says whether restarts wait for Argo CD or Flux.
 type GitOps struct {
 	// provider is the tool that deploys the workloads. With ArgoCD or Flux, each workload has to belong to exactly one object of that
@@ -193,6 +206,12 @@ type Restart struct {
 	//
 	// +optional
 	DisruptionBudgets BudgetMode `json:"disruptionBudgets,omitempty"`
+
+	// helm says whether restarts wait for Helm. With Wait, the default, a restart waits while Helm installs, upgrades or rolls back the
+	// release that owns the workload. A release that has not moved for rolloutDeadline holds nothing.
+	//
+	// +optional
+	Helm HelmMode `json:"helm,omitempty"`
 
 	// rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After
 	// the deadline KICK's own restart fails, and somebody else's rollout no longer holds a restart back. A rollout that makes progress

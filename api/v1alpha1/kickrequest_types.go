@@ -52,7 +52,7 @@ type ManualRestart struct {
 	// +kubebuilder:validation:MaxLength=1024
 	Reason string `json:"reason,omitempty"`
 
-	// override lets the restart pass closed windows, GitOps checks, disruption budgets and canaries.
+	// override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
 	// The user needs the verb override on kickrequests. KICK ignores
 	// the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
 	// concurrent restarts still apply.

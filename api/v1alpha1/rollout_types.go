@@ -78,10 +78,32 @@ type Rollout struct {
 	// +kubebuilder:validation:MaxItems=256
 	SilentNodes []string `json:"silentNodes,omitempty"`
 
+	// before describes the workload when the restart was decided.
+	//
+	// +optional
+	Before *Health `json:"before,omitempty"`
+
 	// draft moves into status.history once the stamp is on the Pod template.
 	//
 	// +optional
 	Draft *RestartRecord `json:"draft,omitempty"`
+}
+
+// Health says how many Pods a workload should run, and which of them are not ready.
+type Health struct {
+	// replicas is how many Pods should run.
+	//
+	// +required
+	Replicas int32 `json:"replicas"`
+
+	// unready names the places of up to 64 Pods that are not ready: the node in a DaemonSet, and the Pod in a StatefulSet. The place of
+	// a Deployment's Pod, or of a Pod that does not exist, is empty.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=253
+	Unready []string `json:"unready,omitempty"`
 }
 
 // Progress records how far a rollout has come.

@@ -82,6 +82,12 @@ rules:
   verbs:
   - create
 - apiGroups:
+  - batch
+  resources:
+  - jobs
+  verbs:
+  - list
+- apiGroups:
   - events.k8s.io
   resources:
   - events

@@ -2,6 +2,8 @@ package restarts
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -16,6 +18,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/helm"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 type rule = queue.Rule[workload.Key]
@@ -29,9 +33,11 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 		rule{Keys: targetOf, Matters: requestMatters, Seen: c.sawRequest}.On(&v1alpha1.KickRequest{}),
 		rule{Keys: c.inReachOf, Matters: queue.Respecified}.On(c.Gatherer.Scopes.PolicyObjects()...),
 	)
-	for _, kind := range source.Kinds() { // Policies select sources by their labels.
+	for _, kind := range source.Kinds() { // Policies select sources by their labels, and Helm tells by labels how far a release is.
 		consumers := func(ctx context.Context, object client.Object) ([]workload.Key, error) {
-			return keysOf(c.workloads.Consumers(ctx, object.GetNamespace(), source.KeyOf(kind, object).Source))
+			keys, err := keysOf(c.workloads.Consumers(ctx, object.GetNamespace(), source.KeyOf(kind, object).Source))
+			waiting, failure := c.awaiting(ctx, helm.Recorded(object.GetNamespace(), object.GetLabels()))
+			return append(keys, waiting...), errors.Join(err, failure)
 		}
 		watches = append(watches, rule{Keys: consumers, Matters: queue.Relabelled, SkipInitial: true}.On(source.Metadata(kind))...)
 	}
@@ -67,11 +73,40 @@ func (c *Controller) sawWorkload(object client.Object, _ bool) {
 	c.memory.update(w.Key, func(r *remembered) { r.sighting = r.sighting.Next(w, c.Gatherer.Local.Now()) })
 }
 
-// requestMatters ignores KICK's own status writes, with one exception. WakeWaitingForOwners misses a request until the cache shows
-// it waiting, so the start of that wait counts.
+// requestMatters ignores KICK's own status writes, with one exception. The news of an owner or a release misses a request until the
+// cache shows it waiting, so the start of such a wait counts.
 func requestMatters(before, after client.Object) bool {
 	orphaned := len(before.GetOwnerReferences()) != len(after.GetOwnerReferences())
-	return queue.Respecified(before, after) || orphaned || !awaitsOwner(before) && awaitsOwner(after)
+	return queue.Respecified(before, after) || orphaned || !awaitsOwner(before) && awaitsOwner(after) ||
+		!awaitsHelm(before) && awaitsHelm(after)
+}
+
+func awaitsHelm(object client.Object) bool {
+	return stored.StageOf(&object.(*v1alpha1.KickRequest).Status) == stored.AwaitingHelm
+}
+
+// awaiting lists the workloads that wait for a Helm release. They may be in any namespace.
+func (c *Controller) awaiting(ctx context.Context, release helm.ID) (keys []workload.Key, err error) {
+	if release == (helm.ID{}) {
+		return nil, nil
+	}
+	var list v1alpha1.KickRequestList
+	if err := c.Client.List(ctx, &list); err != nil {
+		return nil, fmt.Errorf("list the requests that wait for Helm: %w", err)
+	}
+	for i := range list.Items {
+		if !awaitsHelm(&list.Items[i]) {
+			continue
+		}
+		w, err := c.workloads.Cached(ctx, keyOf(&list.Items[i]))
+		if err != nil {
+			return keys, err
+		}
+		if w != nil && helm.Owning(w.Object()) == release {
+			keys = append(keys, w.Key)
+		}
+	}
+	return keys, nil
 }
 
 func awaitsOwner(object client.Object) bool {

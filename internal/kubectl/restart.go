@@ -67,7 +67,7 @@ func newRestart(p *plugin) *cobra.Command {
 	flags.StringVarP(&options.selector, "selector", "l", "", "Choose the managed workloads with these labels")
 	flags.BoolVar(&options.all, "all", false, "Choose all managed workloads of the namespace")
 	flags.StringVar(&options.reason, "reason", "", "The reason to record with the restart")
-	flags.BoolVar(&options.override, "override", false, "Do not wait for closed windows, GitOps, disruption budgets and canaries")
+	flags.BoolVar(&options.override, "override", false, "Do not wait for closed windows, GitOps, Helm, disruption budgets and canaries")
 	flags.BoolVar(&options.withdraw, "withdraw", false, "Take back restarts by hand that have not begun")
 	flags.BoolVar(&options.wait, "wait", false, "Wait until the restarts are live, and fail if one fails")
 	durationFlag(cmd, &options.timeout, "timeout", 0, "With --wait, how long to wait; 0 for as long as it takes")

@@ -96,3 +96,14 @@ func TestTheCanariesOfTwoChangesDoNotWaitForEachOther(t *testing.T) {
 		s.Fatalf("%s\n%s is not restarted", s.j.story(), small.key)
 	}
 }
+
+func TestACanaryThatHasPassedMayBeScaledToZero(t *testing.T) {
+	s, small := withCanary(t)
+	s.w.respec(func(spec *workloadSpec) { spec.paused = true })
+	s.set("a")
+	small.respec(func(spec *workloadSpec) { spec.replicas = 0 })
+	s.c.pass(time.Minute)
+	s.w.respec(func(spec *workloadSpec) { spec.paused = false })
+	s.c.pass(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+}

@@ -109,12 +109,15 @@ func (c *cluster) countPods() (expected, ready int) {
 }
 
 // withinBudget checks a stamp against the budget. A workload that serves nothing, or is stuck halfway, has nothing more to lose.
+// A Deployment of the model surges, and a DaemonSet with a Pod down waits for that Pod, so neither takes a ready Pod.
 func (j *judge) withinBudget(w *workload) {
 	if !j.c.budgeted {
 		return
 	}
 	halfway := w.status.updated > 0 && w.status.updated < max(w.status.replicas, w.spec.replicas)
-	if expected, ready := j.c.countPods(); ready < expected && w.status.ready > 0 && !halfway {
+	own := int32(countReady(w.live()))
+	spares := w.key.kind == v1alpha1.Deployment && own <= w.spec.replicas || w.key.kind == v1alpha1.DaemonSet && own < w.spec.replicas
+	if expected, ready := j.c.countPods(); ready < expected && w.status.ready > 0 && !halfway && !spares {
 		j.fail("%s is stamped with %d of %d Pods of its budget ready", w.key, ready, expected)
 	}
 	for key := range j.c.workloads {

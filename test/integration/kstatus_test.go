@@ -36,6 +36,7 @@ var requestStates = map[state]status.Status{
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod}:      status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMinInterval}:      status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit}: status.InProgressStatus,
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonHelmInProgress}:   status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget}: status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary}:   status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanaryFailed}:     status.FailedStatus,

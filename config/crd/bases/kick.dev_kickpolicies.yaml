@@ -283,6 +283,14 @@ spec:
                     - Respect
                     - Ignore
                     type: string
+                  helm:
+                    description: |-
+                      helm says whether restarts wait for Helm. With Wait, the default, a restart waits while Helm installs, upgrades or rolls back the
+                      release that owns the workload. A release that has not moved for rolloutDeadline holds nothing.
+                    enum:
+                    - Wait
+                    - Ignore
+                    type: string
                   maxConcurrent:
                     description: |-
                       maxConcurrent is how many workloads of the policy may restart at the same time. A restart counts from its stamp until its

@@ -94,7 +94,7 @@ spec:
                 properties:
                   override:
                     description: |-
-                      override lets the restart pass closed windows, GitOps checks, disruption budgets and canaries.
+                      override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
                       The user needs the verb override on kickrequests. KICK ignores
                       the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
                       concurrent restarts still apply.
@@ -340,6 +340,27 @@ spec:
                       because somebody removed it.
                     format: int32
                     type: integer
+                  before:
+                    description: before describes the workload when the restart was
+                      decided.
+                    properties:
+                      replicas:
+                        description: replicas is how many Pods should run.
+                        format: int32
+                        type: integer
+                      unready:
+                        description: |-
+                          unready names the places of up to 64 Pods that are not ready: the node in a DaemonSet, and the Pod in a StatefulSet. The place of
+                          a Deployment's Pod, or of a Pod that does not exist, is empty.
+                        items:
+                          maxLength: 253
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    required:
+                    - replicas
+                    type: object
                   canary:
                     description: canary says for which change this restart goes first,
                       and why. It is empty if no workload waits for it.
@@ -413,7 +434,7 @@ spec:
                         properties:
                           override:
                             description: |-
-                              override lets the restart pass closed windows, GitOps checks, disruption budgets and canaries.
+                              override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
                               The user needs the verb override on kickrequests. KICK ignores
                               the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
                               concurrent restarts still apply.
@@ -447,6 +468,11 @@ spec:
                           result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
                           It is empty while the restart is under way.
                         type: string
+                      served:
+                        description: served is true if a Pod was available when the
+                          restart succeeded. The rollout of a workload without Pods
+                          proves nothing.
+                        type: boolean
                       sources:
                         description: sources lists the newest four changes that the
                           Pods lacked, without their keys.
@@ -628,7 +654,7 @@ spec:
                       properties:
                         override:
                           description: |-
-                            override lets the restart pass closed windows, GitOps checks, disruption budgets and canaries.
+                            override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
                             The user needs the verb override on kickrequests. KICK ignores
                             the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
                             concurrent restarts still apply.
@@ -662,6 +688,11 @@ spec:
                         result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
                         It is empty while the restart is under way.
                       type: string
+                    served:
+                      description: served is true if a Pod was available when the
+                        restart succeeded. The rollout of a workload without Pods
+                        proves nothing.
+                      type: boolean
                     sources:
                       description: sources lists the newest four changes that the
                         Pods lacked, without their keys.

@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -101,7 +102,7 @@ func (g *Gathering) ForRequest(ctx context.Context, present *v1alpha1.KickReques
 	if rested := g.rested(); rested > 0 && evidence.Rollout.Complete && evidence.Rollout.Available {
 		evidence.RunsSince = g.Now().Add(-rested)
 	}
-	return g.AskBudgets(ctx)
+	return cmp.Or(g.AskRelease(ctx), g.AskBudgets(ctx))
 }
 
 // rested is how long the workload has been at rest, zero or less if it is not or the cache cannot tell.
@@ -137,6 +138,10 @@ func (g *Gathering) Supply(ctx context.Context, need assess.Need) (err error) {
 		g.Facts.Obstacle.Asked = err == nil
 	case assess.NeedBudgetPods:
 		err = g.supplyBudgetPods(ctx)
+	case assess.NeedHooks:
+		err = g.supplyHooks(ctx)
+	case assess.NeedKeys:
+		err = g.supplyKeys(ctx)
 	case assess.NeedNothing, assess.NeedRoom, assess.NeedPeers:
 	}
 	return err
@@ -224,7 +229,9 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 	if record.Emptied && reference.Required {
 		observed.Missing = append(observed.Missing, fmt.Sprintf("the content of the emptied %s %s", name.Kind, name.Name))
 	} else if lacks := record.Lacks(reference); lacks != "" {
-		observed.Missing = append(observed.Missing, fmt.Sprintf("the key %s of the %s %s", lacks, name.Kind, name.Name))
+		observed.Missing = append(observed.Missing, missingKey(lacks, name))
+	} else if record.Keys == nil && len(reference.RequiredKeys) > 0 {
+		observed.Unchecked = append(observed.Unchecked, reference)
 	}
 	reading, keys := readingOf(g.Facts.Scope, reference, metadata, record)
 	reading.addTo(observed)
@@ -232,6 +239,25 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 	if g.Sighting.follows(record.ResourceVersion, g.Workload) {
 		g.Facts.Evidence.Preceding[name] = reading.ChangedAt
 	}
+}
+
+// supplyKeys looks for required keys in the sources whose keys the ledger does not list.
+func (g *Gathering) supplyKeys(ctx context.Context) error {
+	for _, reference := range g.Facts.Unchecked {
+		lacks, err := g.Scopes.Sources.Lacks(ctx, source.Key{Namespace: g.Facts.Namespace, Source: reference.Source}, reference.RequiredKeys)
+		if err != nil {
+			return err
+		}
+		if lacks != "" {
+			g.Facts.Missing = append(g.Facts.Missing, missingKey(lacks, reference.Source))
+		}
+	}
+	g.Facts.Unchecked = nil
+	return nil
+}
+
+func missingKey(key string, of deps.Source) string {
+	return fmt.Sprintf("the key %s of the %s %s", key, of.Kind, of.Name)
 }
 
 func newObserved() assess.Observed {

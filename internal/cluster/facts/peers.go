@@ -83,6 +83,9 @@ func (g *Gathering) shared(ctx context.Context, key source.Key, around *neighbou
 		if peer.Request == nil && record.Pending {
 			peer.Request = &v1alpha1.KickRequest{} // It is about to get one.
 		}
+		if peer.Releasing, err = g.releasing(ctx, consumer, peer.Request); err != nil {
+			return shared, err
+		}
 		shared.Consumers = append(shared.Consumers, peer)
 	}
 	return shared, nil

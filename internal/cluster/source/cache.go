@@ -2,7 +2,6 @@ package source
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -107,8 +106,8 @@ func (c *Cache) NewInformer(
 	if !ok {
 		return toolscache.NewSharedIndexInformer(lists, example, resync, indexers)
 	}
-	// Nobody lists sources, so no index of their namespaces is needed.
-	informer := toolscache.NewSharedIndexInformer(lists, example, resync, toolscache.Indexers{})
+	// Only the records of Helm releases are listed, so no index of namespaces is needed.
+	informer := toolscache.NewSharedIndexInformer(lists, example, resync, toolscache.Indexers{releaseIndex: recordedRelease})
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.indexers == nil {
@@ -128,7 +127,8 @@ func kindOf(object runtime.Object) (v1alpha1.SourceKind, bool) {
 	return kind, Known(kind)
 }
 
-// Reader returns a reader for the metadata of single sources. Each read waits until the informer has its first list.
+// Reader returns a reader for the metadata of single sources, and of the records of Helm releases.
+// Each read waits until the informer has its first list.
 func (c *Cache) Reader(informers cache.Informers) client.Reader {
 	return &cacheReader{Cache: c, informers: informers}
 }
@@ -156,11 +156,6 @@ func (r *cacheReader) Get(ctx context.Context, key client.ObjectKey, object clie
 	}
 	object.(*metav1.PartialObjectMetadata).ObjectMeta = found.metadata()
 	return nil
-}
-
-// List implements client.Reader: nobody lists sources.
-func (r *cacheReader) List(context.Context, client.ObjectList, ...client.ListOption) error {
-	return errors.New("list the cache of sources: it reads single ones alone")
 }
 
 // find returns the entry under a key, or nil. Each watched namespace has an informer of its own.

@@ -148,6 +148,22 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 	}, true, nil
 }
 
+// Lacks returns the first of the keys that a source does not have, empty for none. It reads the source from the API server.
+func (r *Reader) Lacks(ctx context.Context, key Key, names []string) (string, error) {
+	object := kinds[key.Kind].object()
+	if err := r.Live.Get(ctx, key.objectKey(), object); client.IgnoreNotFound(err) != nil {
+		return "", fmt.Errorf("read %s: %w", key, err)
+	}
+	content := kinds[key.Kind].content(object)
+	for _, name := range names {
+		_, text := content.Data[name]
+		if _, binary := content.BinaryData[name]; !text && !binary {
+			return name, nil
+		}
+	}
+	return "", nil
+}
+
 // notOlderThan lets the API server answer from its cache, with an object at least as new as the metadata. If the metadata is
 // not newer than the record, it asks for a consistent read instead. A lagging API server could otherwise return old content,
 // which would look like a change.

@@ -77,7 +77,8 @@ type Assessment struct {
 	// Restart is the restart on record, as far as the template has shown it to be. Stamp says where its stamp is.
 	Restart *v1alpha1.Rollout
 	Stamp   Standing
-	// Rollout is the state of the present revision. It counts as complete if only Pods on silent nodes are missing.
+	// Rollout is the state of the present revision. It counts as complete if only Pods on silent nodes are missing, or Pods
+	// for which the restart is not to blame.
 	Rollout  rollout.State
 	Progress Progress
 
@@ -107,6 +108,10 @@ type Due struct {
 	Recalled bool
 	// Urgent is true if Pods fail, since the change may be their cure.
 	Urgent bool
+	// HoldsUpHelm is true if Helm works on the release and may be waiting for Pods that only the restart cures.
+	HoldsUpHelm bool
+	// Health is the state of the workload before the restart.
+	Health Health
 	// Certificate is the certificate that the stale Pods run on, where windows can keep its renewal from them. Renews is true if the
 	// restart would bring a longer one.
 	Certificate *v1alpha1.RunningCertificate
@@ -116,9 +121,14 @@ type Due struct {
 // Of assesses a workload. The status is nil if the workload has no request. A failure older than ttl is judged by its Pods.
 func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now time.Time) Assessment {
 	s := newSubject(status, facts, now)
+	doubtful := (s.Stage.Executing() || s.Stage == stored.Failed) && mayBeBlameless(s)
 	switch {
 	case status != nil && s.evidence.Rollout.Failed && !s.evidence.RevisionRead:
 		return s.needs(NeedRevision) // It may be another template that has failed.
+	case doubtful && !s.evidence.RevisionRead:
+		return s.needs(NeedRevision)
+	case doubtful && facts.Stragglers == nil:
+		return s.needs(NeedStragglers)
 	case s.Stage.Ended():
 		return ended(s, ttl)
 	default:

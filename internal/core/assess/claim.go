@@ -53,6 +53,8 @@ type Exceptions struct {
 	Overdue []string
 	// Reborn are the sources of which a kubelet may serve the copy of an immutable predecessor.
 	Reborn []deps.Source
+	// Unready are the Pods that are not ready, through no fault of the restart. None of them is old.
+	Unready []string
 }
 
 // Any reports whether some Pod may run with old content.
@@ -75,6 +77,13 @@ func (e Exceptions) Caveat() string {
 
 // Sentence says what the Pods carry, with all exceptions. The request, explain and wait all end with it.
 func (a Assessment) Sentence() string {
+	if pods := a.Except.Unready; len(pods) > 0 {
+		return a.claim() + "; Pods that were down before the restart or were added since are not ready: " + words.Some(pods)
+	}
+	return a.claim()
+}
+
+func (a Assessment) claim() string {
 	if len(a.Changes) == 0 && len(a.Adoption.Trusted) > 0 {
 		return "the Pods are taken as fresh without a proof, because the policies have adoption: Trust"
 	}

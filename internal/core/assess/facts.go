@@ -9,6 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -30,6 +31,8 @@ type Facts struct {
 
 	// Owners is what the GitOps tools say about the workload, where a policy asks them.
 	Owners gitops.Facts
+	// Release is the Helm release that owns the workload, where a policy waits for it. Its hooks are supplied for NeedHooks.
+	Release helm.Release
 
 	// Stamp is the restartedAt annotation on the Pod template, whoever wrote it.
 	Stamp string
@@ -86,6 +89,8 @@ type Observed struct {
 	Writers map[deps.Source]string
 	// Missing names the absent sources and keys that new Pods need to start.
 	Missing []string
+	// Unchecked are the references that require keys of a source with too many keys to record. NeedKeys checks them.
+	Unchecked []deps.Reference
 	// Unread names the sources that were written after KICK last read them.
 	Unread []string
 	// Unobserved is true while a source in scope exists that has no record yet.
@@ -145,4 +150,8 @@ const (
 	NeedBudgetPods
 	// NeedPeers: the workloads that share a change have to be looked up.
 	NeedPeers
+	// NeedHooks: the running hooks of the Helm release have to be listed.
+	NeedHooks
+	// NeedKeys: the sources of the unchecked references have to be read.
+	NeedKeys
 )

@@ -19,12 +19,13 @@ func otherRollout(s *subject) Assessment {
 		return s.needs(needFor[wish.Outcome])
 	case pace.stuck, wish.Outcome == freshness.Stale:
 		return otherStuck(s)
-	case s.Rollout.Degraded() && s.evidence.Revision != nil: // No rollout is going to replace Pods that fail and lack a change.
+	case s.Rollout.Degraded() && s.evidence.Revision != nil: // No rollout is going to replace the Pods that lack a change.
 		verdict, _ := judgeIncomplete(s)
 		if verdict.Outcome != freshness.Fresh && !s.evidence.PodsRead {
 			return s.needs(NeedPods)
 		}
-		if freshness.Failing(verdict.Stale, s.evidence.Pods) {
+		scales := s.Rollout.Filling && (!s.Rollout.Unordered || lastAreDown(s.evidence.Pods))
+		if scales && verdict.Outcome == freshness.Stale || freshness.Failing(verdict.Stale, s.evidence.Pods) {
 			return stalePods(s, verdict)
 		}
 	}

@@ -58,6 +58,12 @@ func callFor(a Assessment, verdict freshness.Verdict) Assessment {
 		a.Wish = nil // The Pods are younger than the wish. A restart for other changes must not use its override.
 	}
 	a.Due = Due{Brings: verdict.Stale, Recalled: verdict.Recalled, Urgent: freshness.Failing(verdict.Stale, s.evidence.Pods)}
+	if a.Health = healthOf(s); s.facts.Release.Pending() && !s.Rollout.Complete {
+		if !s.evidence.PodsRead {
+			return s.needs(NeedPods)
+		}
+		a.HoldsUpHelm = a.Urgent || freshness.Ailing(verdict.Stale, s.evidence, s.now.Add(-stillness))
+	}
 	var need Need
 	if a.Certificate, need = runningCertificate(s, verdict); need != NeedNothing {
 		return s.needs(need)
@@ -128,7 +134,7 @@ func replacedAt(s *subject) time.Time {
 // withLeftovers adds the Pods that the claim has to wait for, and those that it leaves out.
 func withLeftovers(a Assessment, changes freshness.Changes, ending Ending) Assessment {
 	s := a.subject
-	a.Ending, a.Except = ending, Exceptions{Reborn: s.facts.Reborn, SilentNodes: s.silentNodes}
+	a.Ending, a.Except = ending, Exceptions{Reborn: s.facts.Reborn, SilentNodes: s.silentNodes, Unready: s.unready}
 	a.Except.Partition = s.Rollout.Partial && freshness.JudgePods(changes, s.evidence).Outcome != freshness.Fresh
 	lingering := freshness.Lingering(changes, s.evidence)
 	if len(lingering) == 0 {

@@ -20,6 +20,8 @@ type subject struct {
 	evidence    freshness.Evidence
 	now         time.Time
 	silentNodes []string
+	// unready names the missing Pods for which the restart is not to blame.
+	unready []string
 }
 
 // noRequest stands for the status of a workload without a request. Each change was judged when it came, as after a request's end.
@@ -41,6 +43,9 @@ func newSubject(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time)
 	}
 	if facts.Manual != nil && facts.Scope.Managed() {
 		s.Changes = s.Changes.And(stored.Wish(facts.Manual))
+	}
+	if !s.Rollout.Complete {
+		s.unready, s.Rollout.Complete = blameless(s)
 	}
 	s.Open = stored.Uncovered(status, s.Changes)
 	s.Wish, s.WithdrawnBy, s.evidence = s.openWish(), s.withdrawer(), s.fullEvidence()

@@ -20,6 +20,8 @@ type Consumer struct {
 	Rollout  rollout.State
 	// Stamp is the annotation on its Pod template.
 	Stamp string
+	// Releasing is true while Helm works on its release.
+	Releasing bool
 	// Request is nil for a workload that needs no restart.
 	Request *v1alpha1.KickRequest
 	// Reference is its use of the source, and ChangedAt the last change that counts for it.
@@ -56,6 +58,7 @@ func (c *Consumer) peer(change freshness.Changes, self bool, q Question) Peer {
 	case c.needs(change) && !c.held(q.Now):
 		peer.State = Due
 	case !q.Available: // The asking workload is down already, and may be what holds this one.
+	case q.HoldsUpHelm && c.stage() == stored.AwaitingHelm: // Helm may be waiting for the asking workload.
 	case c.needs(change) || !c.Rollout.Available:
 		peer.State = Held
 	}
@@ -75,6 +78,8 @@ type try struct {
 	at time.Time
 	// succeeded is true if one of them completed. movedOn is true if another restart has followed that one.
 	succeeded, movedOn bool
+	// served is true if a Pod was available at that success.
+	served bool
 	// failed is true if the last one has failed, even if it completed later.
 	failed bool
 }
@@ -91,6 +96,7 @@ func (c *Consumer) tryOf(change freshness.Changes) (found *try) {
 		}
 		if found != nil && !found.succeeded {
 			found.succeeded, found.movedOn, found.failed = record.Result == v1alpha1.ReasonSucceeded, i > 0, record.Failure != ""
+			found.served = record.Served
 		}
 	}
 	switch {
@@ -124,10 +130,11 @@ func (c *Consumer) stamped() bool {
 		(last.Issued || last.Attempts > 0 || last.Stamp == c.Stamp || stored.Restarting(&c.Request.Status))
 }
 
-// outcomeOf says what became of a try. Only serving Pods prove a change: a rollout also completes if it is scaled to zero.
+// outcomeOf says what became of a try. Only serving Pods prove a change: a rollout also completes if it is scaled to zero. What
+// has passed stays passed.
 func (c *Consumer) outcomeOf(try *try, q Question) State {
 	switch stage := c.stage(); {
-	case q.waives(c.Request), try.succeeded && try.movedOn, c.Rollout.Available && (try.succeeded || c.recovered()):
+	case q.waives(c.Request), try.served, try.succeeded && try.movedOn, c.Rollout.Available && (try.succeeded || c.recovered()):
 		return Passed
 	case stage.Executing():
 		return Trying
@@ -165,6 +172,7 @@ func (c *Consumer) held(now time.Time) bool {
 	status, stage := &c.Request.Status, c.stage()
 	closed := status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || stored.TimeOf(status.Gate.RequeueAt).After(now))
 	lasting := stage == stored.Blocked || stage == stored.Refused || stage == stored.AwaitingRollout || status.Owner != nil && closed
-	return lasting || c.Rollout.Paused || c.Rollout.OnDelete || c.Scope.Suspended() || c.Scope.DryRun() ||
+	return lasting || stage == stored.AwaitingHelm && c.Releasing ||
+		c.Rollout.Paused || c.Rollout.OnDelete || c.Scope.Suspended() || c.Scope.DryRun() ||
 		!c.Scope.Open(now) && (status.Certificate == nil || closed) // schedule.expiry may have opened it.
 }

@@ -12,6 +12,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -23,6 +24,8 @@ type Budget struct {
 	Selector labels.Selector
 	// Expected, Healthy and Demanded count Pods, as the budget's controller last did.
 	Expected, Healthy, Demanded int
+	// MinAvailable and MaxUnavailable are those of the spec.
+	MinAvailable, MaxUnavailable *intstr.IntOrString
 	// Pods are the selected Pods. They are listed only for a Doubtful budget.
 	Pods []Pod
 }
@@ -37,6 +40,7 @@ func Of(object *policyv1.PodDisruptionBudget) Budget {
 		selector = labels.Nothing()
 	}
 	budget := Budget{Name: object.Name, Selector: selector, Demanded: uncounted}
+	budget.MinAvailable, budget.MaxUnavailable = object.Spec.MinAvailable, object.Spec.MaxUnavailable
 	if status := &object.Status; status.ObservedGeneration >= object.Generation {
 		budget.Expected, budget.Healthy, budget.Demanded = int(status.ExpectedPods), int(status.CurrentHealthy), int(status.DesiredHealthy)
 	}
@@ -48,14 +52,20 @@ func (b Budget) Short() bool {
 	return b.Demanded == uncounted || b.Healthy <= b.Demanded && b.Healthy < b.Expected
 }
 
-// Doubtful reports whether only the Pods can show if there is room. The status of a budget may lag behind that of the workload.
-func (b Budget) Doubtful(workload rollout.State) bool { return b.Short() || workload.Missing > 0 }
+// Doubtful reports whether only the Pods can show if there is room. The status of a budget may lag behind that of the workload. A
+// rollout that takes no ready Pod needs no room.
+func (b Budget) Doubtful(workload rollout.State) bool {
+	harmless := !workload.Available || workload.Keeps > 0 && workload.Keeps >= workload.Replicas
+	return !harmless && (b.Short() || workload.Missing > 0)
+}
 
 // Pod is a Pod under a budget that is not shutting down.
 type Pod struct {
 	Name string
 	// Own is true for a Pod of the workload that is to restart.
 	Own bool
+	// Task is true for a Pod that runs to completion, as that of a Job does. It is no member of a service.
+	Task bool
 	// Finished is true for a Pod that has ended for good. A budget counts such a Pod as missing until somebody deletes it.
 	Finished, Ready bool
 	// Awaits lists the sources for whose sake the kubelet does not start a container.
@@ -65,6 +75,7 @@ type Pod struct {
 // PodOf reads a Pod.
 func PodOf(pod *corev1.Pod, own bool) Pod {
 	read := Pod{Name: pod.Name, Own: own, Finished: pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed}
+	read.Task = pod.Spec.RestartPolicy == corev1.RestartPolicyNever || pod.Spec.RestartPolicy == corev1.RestartPolicyOnFailure
 	read.Ready = slices.ContainsFunc(pod.Status.Conditions, func(condition corev1.PodCondition) bool {
 		return condition.Type == corev1.PodReady && condition.Status == corev1.ConditionTrue
 	})
@@ -89,14 +100,45 @@ func blames(message, namespace string, source deps.Source) bool {
 // Hold says which budget has no room for a restart that brings the changed sources, empty if all have.
 func Hold(budgets []Budget, workload rollout.State, changed []deps.Source) string {
 	for _, budget := range budgets {
-		if !budget.Doubtful(workload) || !workload.Available { // A workload without an available Pod takes nothing from a budget.
+		if !budget.Doubtful(workload) || !budget.losesTo(workload) {
 			continue
 		}
-		if missing := budget.missing(workload, changed); missing != "" {
+		if missing := budget.members(workload).missing(workload, changed); missing != "" {
 			return fmt.Sprintf("the PodDisruptionBudget %s has no room, because %s", budget.Name, missing)
 		}
 	}
 	return ""
+}
+
+// losesTo reports whether a rollout of the workload could leave the budget with fewer ready Pods than it has now.
+func (b Budget) losesTo(workload rollout.State) bool {
+	ready := int32(0)
+	for _, pod := range b.Pods {
+		if pod.Own && pod.Ready {
+			ready++
+		}
+	}
+	return workload.Keeps == 0 || ready > workload.Keeps
+}
+
+// members returns the budget without its tasks. The budget's controller counts them if minAvailable is a number. Otherwise it cannot
+// count at all while the budget selects the Pod of a Job, so the spec has to say what the budget demands.
+func (b Budget) members(workload rollout.State) Budget {
+	all := len(b.Pods)
+	b.Pods = slices.DeleteFunc(slices.Clone(b.Pods), func(pod Pod) bool { return pod.Task })
+	tasks, expected := all-len(b.Pods), max(len(b.Pods), int(workload.Replicas))
+	switch {
+	case tasks == 0:
+	case b.MinAvailable != nil && b.MinAvailable.Type == intstr.Int:
+		b.Expected -= tasks
+	case b.Demanded != uncounted:
+	case b.MinAvailable != nil:
+		b.Demanded, _ = intstr.GetScaledValueFromIntOrPercent(b.MinAvailable, expected, true)
+	case b.MaxUnavailable != nil:
+		spare, _ := intstr.GetScaledValueFromIntOrPercent(b.MaxUnavailable, expected, true)
+		b.Demanded = expected - spare
+	}
+	return b
 }
 
 // missing says which Pods use up the budget, empty if it has room or the restart is their cure.

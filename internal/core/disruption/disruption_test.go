@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/util/intstr"
+
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
@@ -53,6 +55,40 @@ func TestTheKubeletBlamesASourceByKindAndName(t *testing.T) {
 	} {
 		if got := blames(message, "shop", db); got != want {
 			t.Errorf("%s: %v", message, got)
+		}
+	}
+}
+
+func TestABudgetGuardsOnlyReadyMembersThatARestartCouldTake(t *testing.T) {
+	own, down, foreign := Pod{Own: true, Ready: true}, Pod{Name: "own", Own: true}, Pod{Name: "foreign"}
+	job, readyJob := Pod{Name: "job", Task: true}, Pod{Task: true, Ready: true}
+	keeping := func(keeps, missing int32) rollout.State {
+		return rollout.State{Available: true, Replicas: 3, Keeps: keeps, Missing: missing}
+	}
+	counted := Budget{Expected: 3, Healthy: 2, Demanded: 2}
+	atLeast := func(n int32) Budget {
+		return Budget{Expected: 4, Healthy: 3, Demanded: 3, MinAvailable: new(intstr.FromInt32(n))}
+	}
+	unsynced := func(n int32) Budget { return Budget{Demanded: uncounted, MaxUnavailable: new(intstr.FromInt32(n))} }
+	for name, tc := range map[string]struct {
+		budget   Budget
+		pods     []Pod
+		workload rollout.State
+		held     bool
+	}{
+		"the rollout surges":                  {counted, []Pod{own, own, down}, keeping(3, 1), false},
+		"the Pod that is down is its share":   {counted, []Pod{own, own, down}, keeping(2, 1), false},
+		"its share is larger":                 {counted, []Pod{own, own, down}, keeping(1, 1), true},
+		"it surges beside a sick neighbour":   {atLeast(3), []Pod{own, own, own, foreign}, keeping(3, 0), false},
+		"it takes one beside that neighbour":  {atLeast(3), []Pod{own, own, own, foreign}, keeping(2, 0), true},
+		"the Pod of a Job is not ready":       {atLeast(3), []Pod{own, own, own, job}, keeping(0, 0), false},
+		"a ready Job stands in for no member": {Budget{Demanded: 2}, []Pod{own, own, down, readyJob}, keeping(0, 1), true},
+		"a Job stops the count, with room":    {unsynced(2), []Pod{own, own, down, job}, keeping(0, 1), false},
+		"a Job stops the count, without room": {unsynced(1), []Pod{own, own, down, job}, keeping(0, 1), true},
+	} {
+		tc.budget.Pods = tc.pods
+		if hold := Hold([]Budget{tc.budget}, tc.workload, []deps.Source{db}); (hold != "") != tc.held {
+			t.Errorf("%s: hold %q", name, hold)
 		}
 	}
 }

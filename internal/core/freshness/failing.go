@@ -18,6 +18,12 @@ func Failing(changes Changes, pods []Pod) bool {
 	})
 }
 
+// Ailing reports whether a Pod that lacks one of the changes is not ready, although it came to its node before an instant.
+func Ailing(changes Changes, evidence Evidence, before time.Time) bool {
+	unready := slices.DeleteFunc(slices.Clone(evidence.Pods), func(pod Pod) bool { return !pod.Unready || pod.ArrivedAt.After(before) })
+	return len(changes.filter(func(source deps.Source, at time.Time) bool { return anyLacks(unready, evidence.change(source, at)) })) > 0
+}
+
 // fails reports whether a Pod has lost its readiness, or has a container that crashes or cannot be configured.
 func fails(pod *corev1.Pod) bool {
 	var started time.Time

@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // Pod is the evidence of one Pod that runs, or is going to. Its times are whole seconds on the API server's clock.
@@ -26,6 +27,9 @@ type Pod struct {
 	Runs    Runs
 	// Failing is true for a Pod that is down, other than for starting.
 	Failing bool
+	// Unready is true for a Pod that stays and is not ready. Place is what it shares with its replacement.
+	Unready bool
+	Place   string
 }
 
 // PodOf extracts the evidence of a Pod. It returns false for a Pod that has finished. Any other Pod may run containers, since the
@@ -38,6 +42,7 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 		Name: pod.Name, CreatedAt: pod.CreationTimestamp.Time, ArrivedAt: arrival(pod),
 		Fetches: deps.Fetches(&pod.Spec), Failing: fails(pod),
 	}
+	evidence.Unready, evidence.Place = pod.DeletionTimestamp == nil && !rollout.Ready(pod), rollout.LastingPlace(pod)
 	evidence.Runs = runsOf(pod, evidence.ArrivedAt)
 	if pod.DeletionTimestamp != nil {
 		evidence.LeavesBy = pod.DeletionTimestamp.Time

@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -22,7 +23,7 @@ type Input struct {
 	Latest time.Time
 	// Since is when the restart was first asked for.
 	Since time.Time
-	// Manual is true if a person asked for the restart. Override lets the restart bypass windows, GitOps, budgets and canaries.
+	// Manual is true if a person asked for the restart. Override lets the restart bypass windows, GitOps, Helm, budgets and canaries.
 	Manual, Override bool
 	// Last is the restart before this one.
 	Last Restart
@@ -37,6 +38,9 @@ type Input struct {
 	Full string
 	// Owners is what the GitOps tools say about the workload.
 	Owners gitops.Facts
+	// Release is the Helm release that owns the workload. Failing is true if Helm may be waiting for Pods that the restart cures.
+	Release helm.Release
+	Failing bool
 	// Budget says which PodDisruptionBudget has no room, empty for none.
 	Budget string
 	// Canaries is the place of the workload among the others that its changes concern.
@@ -81,6 +85,7 @@ const (
 	LinkOwner       Name = "GitOps owner"
 	LinkSyncWindows Name = "sync windows"
 	LinkSync        Name = "sync state"
+	LinkHelm        Name = "Helm release"
 	LinkQuiet       Name = "quiet period"
 	LinkMinInterval Name = "minimum interval"
 	LinkBudget      Name = "disruption budget"
@@ -106,6 +111,7 @@ var chain = []struct {
 	{LinkOwner, owner, passable},
 	{LinkSyncWindows, syncWindows, passable},
 	{LinkSync, inSync, passable},
+	{LinkHelm, release, passable},
 	{LinkQuiet, quiet, binding},
 	{LinkMinInterval, minInterval, binding},
 	{LinkBudget, budget, passable},

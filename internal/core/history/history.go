@@ -135,6 +135,7 @@ func (m Move) conclude(last *v1alpha1.RestartRecord, after *v1alpha1.KickRequest
 		}
 	case result == v1alpha1.ReasonSucceeded, result != "" && last.Result == "":
 		last.Result, last.EndedAt = result, new(metav1.NewMicroTime(m.Now))
+		last.Served = result == v1alpha1.ReasonSucceeded && m.Assessment.Rollout.Available
 	}
 }
 

@@ -41,6 +41,8 @@ type Policy struct {
 	Canaries int
 	// IgnoresBudgets is true if restarts need not wait for PodDisruptionBudgets.
 	IgnoresBudgets bool
+	// IgnoresHelm is true if restarts need not wait for Helm.
+	IgnoresHelm bool
 	// Expiry is how long before the end of a running certificate its renewal passes the schedule, zero for never.
 	Expiry time.Duration
 	// Guard says what becomes of restarts that bypass KICK.
@@ -106,6 +108,7 @@ func (p *Policy) setLimits(restart *v1alpha1.Restart) {
 	p.MinInterval, p.RolloutDeadline = length(restart.MinInterval), length(restart.RolloutDeadline)
 	p.MaxConcurrent = int(ptr.Deref(restart.MaxConcurrent, 0))
 	p.Canaries, p.IgnoresBudgets = int(restart.Canary), restart.DisruptionBudgets == v1alpha1.BudgetsIgnore
+	p.IgnoresHelm = restart.Helm == v1alpha1.HelmIgnore
 }
 
 // length reads a duration that the API server defaults; absent means none.

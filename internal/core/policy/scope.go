@@ -81,6 +81,9 @@ func (s Scope) Open(at time.Time) bool {
 // RespectsBudgets reports whether any policy has restarts wait for PodDisruptionBudgets.
 func (s Scope) RespectsBudgets() bool { return s.any(func(p Policy) bool { return !p.IgnoresBudgets }) }
 
+// WaitsForHelm reports whether any policy has restarts wait for Helm.
+func (s Scope) WaitsForHelm() bool { return s.any(func(p Policy) bool { return !p.IgnoresHelm }) }
+
 // Canaries is the smallest number of canaries that a policy asks for, zero if none asks. A namespace cannot lower the cluster's.
 func (s Scope) Canaries() (fewest int) {
 	byCluster := s.ClusterAsksForCanaries()

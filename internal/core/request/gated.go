@@ -31,10 +31,11 @@ func (r restart) gateInput() gate.Input {
 		Namespace: facts.Namespace, Scope: facts.Scope, Now: r.now,
 		Latest: collected.Latest(), Since: r.since(), Last: r.last(), Writers: r.writers(),
 		Manual: r.Wish != nil, Override: r.override, Stale: len(r.Brings) > 0,
-		Missing: facts.Missing, Full: facts.Room.Full, Owners: facts.Owners,
+		Missing: facts.Missing, Full: facts.Room.Full, Owners: facts.Owners, Release: facts.Release, Failing: r.HoldsUpHelm,
 	}
 	input.Canaries = facts.Peers.Place(canary.Question{
 		Scope: facts.Scope, Brings: r.Brings, Available: r.Rollout.Available, OverrideUnchecked: r.settings.OverrideUnchecked, Now: r.now,
+		HoldsUpHelm: r.HoldsUpHelm,
 	})
 	if facts.Budgets.PodsRead {
 		input.Budget = disruption.Hold(facts.Budgets.Selecting, r.Rollout, r.Brings.Newest())

@@ -45,8 +45,12 @@ func (r restart) pass(input gate.Input) Step {
 	facts := r.facts
 	doubtful := func(budget disruption.Budget) bool { return budget.Doubtful(r.Rollout) }
 	switch block := gate.Evaluate(input); {
+	case block != nil && block.Reason == v1alpha1.ReasonHelmInProgress && facts.Release.Pending() && !facts.Release.HooksRead:
+		return Step{Need: assess.NeedHooks}
 	case block != nil:
 		return r.hold(block, input)
+	case len(facts.Unchecked) > 0:
+		return Step{Need: assess.NeedKeys}
 	case !r.override && facts.Scope.RespectsBudgets() && !facts.Budgets.PodsRead && slices.ContainsFunc(facts.Budgets.Selecting, doubtful):
 		return Step{Need: assess.NeedBudgetPods}
 	case !r.override && facts.Scope.Canaries() > 0 && facts.Peers == nil:
@@ -62,7 +66,7 @@ func (r restart) pass(input gate.Input) Step {
 		return Step{Need: assess.NeedLive}
 	case !facts.Room.Asked: // A canary needs its place only until its request shows that it has begun.
 		return Step{Need: assess.NeedRoom, Claim: r.claim(time.Time{}).Leading(input.Canaries.Leads)}
-	case r.Recalled:
+	case r.Recalled, r.Health.Unknown:
 		return Step{Need: assess.NeedPods}
 	default:
 		return r.stamp(input.Canaries.Role())
@@ -73,6 +77,7 @@ func (r restart) pass(input gate.Input) Step {
 func (r restart) stamp(canary string) Step {
 	due := &v1alpha1.Rollout{
 		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Wish != nil, Canary: canary, Streak: r.streak(),
+		Before: r.Health.Record,
 	}
 	cover(due, r.Changes)
 	same := r.Restart != nil && equality.Semantic.DeepEqual(r.Restart.Covers, due.Covers) &&

@@ -5,7 +5,12 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 )
+
+// onePod is the default of maxUnavailable.
+var onePod = intstr.FromInt32(1)
 
 // OfDaemonSet returns the state of a DaemonSet's rollout. One that matches no node is complete.
 func OfDaemonSet(set *appsv1.DaemonSet) State {
@@ -15,6 +20,11 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	}
 	status := &set.Status
 	desired := status.DesiredNumberScheduled
+	rolling := ptr.Deref(set.Spec.UpdateStrategy.RollingUpdate, appsv1.RollingUpdateDaemonSet{})
+	state.Keeps = max(0, desired-scaled(rolling.MaxUnavailable, onePod, desired, true))
+	if state.OnDelete {
+		state.Keeps = desired
+	}
 	switch {
 	case status.ObservedGeneration < set.Generation:
 		state.Message = "the DaemonSet controller has not seen the present spec yet"
@@ -32,6 +42,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	}
 	state.Progress = progressOf(status.UpdatedNumberScheduled, desired-status.UpdatedNumberScheduled, status.NumberAvailable)
 	state.Missing = max(0, desired-min(status.UpdatedNumberScheduled, status.NumberAvailable))
+	state.Filling = state.Available && state.Progress.Remaining == 0
 	return state
 }
 
@@ -39,12 +50,15 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 func ReduceDaemonSet(set *appsv1.DaemonSet) {
 	spec, status := &set.Spec, &set.Status
 	set.Spec = appsv1.DaemonSetSpec{
-		UpdateStrategy: appsv1.DaemonSetUpdateStrategy{Type: spec.UpdateStrategy.Type}, Selector: spec.Selector, Template: spec.Template,
+		UpdateStrategy: spec.UpdateStrategy, Selector: spec.Selector, Template: spec.Template,
 	}
 	set.Status = appsv1.DaemonSetStatus{
 		ObservedGeneration: status.ObservedGeneration, DesiredNumberScheduled: status.DesiredNumberScheduled,
 		UpdatedNumberScheduled: status.UpdatedNumberScheduled, NumberAvailable: status.NumberAvailable,
 		NumberMisscheduled: status.NumberMisscheduled,
+	}
+	if rolling := set.Spec.UpdateStrategy.RollingUpdate; rolling != nil && ptr.Deref(rolling.MaxUnavailable, onePod) == onePod {
+		set.Spec.UpdateStrategy.RollingUpdate = nil // Most DaemonSets have the default, which needs no memory.
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 )
 
 // revisionAnnotation numbers the ReplicaSets of a Deployment; the Deployment carries the number of its current one.
@@ -21,6 +23,7 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	state := State{Paused: deployment.Spec.Paused, Available: status.AvailableReplicas > 0}
 	desired := replicas(deployment.Spec.Replicas)
 	state.Replicas, state.Surges = desired, deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType
+	state.Keeps = deploymentKeeps(&deployment.Spec.Strategy, desired)
 	if status.ObservedGeneration < deployment.Generation {
 		state.Message = "the Deployment controller has not seen the present spec yet"
 		return state
@@ -41,7 +44,21 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	}
 	state.Progress = progressOf(status.UpdatedReplicas, status.Replicas-status.UpdatedReplicas, status.AvailableReplicas)
 	state.Missing = max(0, desired-min(status.UpdatedReplicas, status.AvailableReplicas))
+	state.Filling = state.Available && status.Replicas == status.UpdatedReplicas
 	return state
+}
+
+// deploymentKeeps resolves maxUnavailable as the Deployment controller does: rounded down, and one if no Pod may surge either.
+func deploymentKeeps(strategy *appsv1.DeploymentStrategy, desired int32) int32 {
+	if strategy.Type == appsv1.RecreateDeploymentStrategyType {
+		return 0
+	}
+	rolling, quarter := ptr.Deref(strategy.RollingUpdate, appsv1.RollingUpdateDeployment{}), intstr.FromString("25%")
+	unavailable := scaled(rolling.MaxUnavailable, quarter, desired, false)
+	if scaled(rolling.MaxSurge, quarter, desired, true) == 0 {
+		unavailable = max(1, unavailable)
+	}
+	return max(0, desired-unavailable)
 }
 
 // newReplicaSetAvailable is the reason of a Progressing condition that was last written when the rollout had ended.
@@ -78,7 +95,12 @@ func ReduceDeployment(deployment *appsv1.Deployment) {
 	spec, status := &deployment.Spec, &deployment.Status
 	deployment.Spec = appsv1.DeploymentSpec{
 		Replicas: spec.Replicas, Paused: spec.Paused, Selector: spec.Selector, Template: spec.Template,
-		RevisionHistoryLimit: spec.RevisionHistoryLimit, Strategy: appsv1.DeploymentStrategy{Type: spec.Strategy.Type},
+		RevisionHistoryLimit: spec.RevisionHistoryLimit, Strategy: spec.Strategy,
+	}
+	strategy := &deployment.Spec.Strategy
+	if desired := replicas(deployment.Spec.Replicas); strategy.RollingUpdate != nil &&
+		deploymentKeeps(strategy, desired) == deploymentKeeps(&appsv1.DeploymentStrategy{}, desired) {
+		strategy.RollingUpdate = nil // Most Deployments have the default, which needs no memory.
 	}
 	var progress []appsv1.DeploymentCondition
 	for i := range status.Conditions {

@@ -1,7 +1,11 @@
 // Package rollout measures the progress of a Deployment, StatefulSet or DaemonSet, by the rules of `kubectl rollout status`.
 package rollout
 
-import "time"
+import (
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/intstr"
+)
 
 // State is the progress of a workload's current rollout.
 type State struct {
@@ -28,6 +32,12 @@ type State struct {
 	// Replicas is how many Pods should run. Surges is true if old Pods keep serving until new Pods are ready.
 	Replicas int32
 	Surges   bool
+	// Keeps is how many ready Pods a rollout leaves alone. It takes a ready Pod only from those above this number.
+	Keeps int32
+	// Filling is true if an incomplete workload serves and replaces no Pod. It only lacks some, as after scaling up.
+	Filling bool
+	// Unordered is true if a rollout takes the last Pod even while earlier ones are down (a StatefulSet with parallel Pods).
+	Unordered bool
 	// Available: some Pod is available, so all its containers run.
 	Available bool
 	// RevisedBy is a whole second at which the present revision existed, zero if unknown. It only saves looking up the revision.
@@ -60,6 +70,12 @@ func (s State) Concerning(present *Revision) State {
 // Degraded reports whether Pods are missing although none is left to replace.
 func (s State) Degraded() bool {
 	return s.Missing > 0 && s.Progress.Remaining == 0 && s.Progress.Replaced > 0
+}
+
+// scaled resolves a number or percentage of Pods. The API server has validated it, and absent means the fallback.
+func scaled(value *intstr.IntOrString, fallback intstr.IntOrString, total int32, roundUp bool) int32 {
+	pods, _ := intstr.GetScaledValueFromIntOrPercent(intstr.ValueOrDefault(value, fallback), int(total), roundUp)
+	return int32(pods)
 }
 
 // Write is the last write of a field manager to a workload.

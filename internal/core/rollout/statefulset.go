@@ -12,11 +12,14 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	state := State{
 		OnDelete: set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
 		Partial:  partition(set) > 0, Available: set.Status.ReadyReplicas > 0, Revision: set.Status.UpdateRevision,
-		Replicas: replicas(set.Spec.Replicas),
+		Replicas: replicas(set.Spec.Replicas), Unordered: set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
 	}
 	status := &set.Status
 	desired := state.Replicas
 	due := max(0, desired-partition(set))
+	if state.OnDelete || due == 0 {
+		state.Keeps = desired
+	}
 	switch {
 	case status.ObservedGeneration < set.Generation:
 		state.Message = "the StatefulSet controller has not seen the present spec yet"
@@ -40,6 +43,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	}
 	state.Progress = progressOf(status.UpdatedReplicas, status.Replicas-status.UpdatedReplicas, status.ReadyReplicas)
 	state.Missing = max(0, due-status.UpdatedReplicas, desired-status.ReadyReplicas)
+	state.Filling = state.Available && state.Progress.Remaining == 0
 	return state
 }
 

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -24,9 +25,15 @@ type Stragglers struct {
 	Down []string
 	// Elsewhere is true where Pods are missing for other reasons, too.
 	Elsewhere bool
+	// Unready are the Pods of the present template that are not ready. Old is true if a Pod of another template has to be replaced yet.
+	Unready []Straggler
+	Old     bool
 	// Unseen says why nodes could not be looked at, empty if they were.
 	Unseen string
 }
+
+// Straggler is a Pod that is not ready.
+type Straggler struct{ Pod, Place string }
 
 // OnlyDown reports whether the rollout would be complete if all nodes were ready.
 func (s *Stragglers) OnlyDown() bool { return s != nil && len(s.Down) > 0 && !s.Elsewhere }
@@ -38,15 +45,16 @@ func (s State) Stragglers(pods []corev1.Pod, present *Revision, down map[string]
 	for i := range pods {
 		pod := &pods[i]
 		found.MovedAt = instant.Latest(found.MovedAt, pod.CreationTimestamp.Time)
-		if made(pod, present) && isReady(pod) {
+		if made(pod, present) && Ready(pod) {
 			found.Ready++
 			found.MovedAt = instant.Latest(found.MovedAt, readiness(pod).LastTransitionTime.Time)
 		}
 		if pod.DeletionTimestamp != nil && !made(pod, present) {
 			found.LeaveBy = instant.Latest(found.LeaveBy, pod.DeletionTimestamp.Time)
 		}
+		found.note(pod, present)
 		switch place := placeOf(pod); {
-		case place == "" || isReady(pod) && made(pod, present):
+		case place == "" || Ready(pod) && made(pod, present):
 		case down[pod.Spec.NodeName]:
 			places[place] = true
 			found.Down = append(found.Down, pod.Spec.NodeName)
@@ -60,11 +68,50 @@ func (s State) Stragglers(pods []corev1.Pod, present *Revision, down map[string]
 	return found
 }
 
+// note sorts a Pod that stays into the old and the unready ones.
+func (s *Stragglers) note(pod *corev1.Pod, present *Revision) {
+	switch {
+	case placeOf(pod) == "" || pod.DeletionTimestamp != nil:
+	case !made(pod, present):
+		s.Old = true
+	case !Ready(pod):
+		s.Unready = append(s.Unready, Straggler{Pod: pod.Name, Place: LastingPlace(pod)})
+	}
+}
+
+// LastingPlace names what a Pod shares with its replacement: its node in a DaemonSet, and its name in a StatefulSet. It is empty for the
+// Pod of a ReplicaSet.
+func LastingPlace(pod *corev1.Pod) string {
+	switch controller := metav1.GetControllerOfNoCopy(pod); {
+	case controller == nil || controller.Kind == "ReplicaSet":
+		return ""
+	case controller.Kind != "DaemonSet":
+		return pod.Name
+	default:
+		return cmp.Or(pod.Spec.NodeName, destination(pod.Spec.Affinity))
+	}
+}
+
+// destination is the node for which the DaemonSet controller has made a Pod.
+func destination(affinity *corev1.Affinity) string {
+	if affinity == nil || affinity.NodeAffinity == nil || affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution == nil {
+		return ""
+	}
+	for _, term := range affinity.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms {
+		for _, field := range term.MatchFields {
+			if field.Key == metav1.ObjectNameField && len(field.Values) == 1 {
+				return field.Values[0]
+			}
+		}
+	}
+	return ""
+}
+
 // Suspects returns the nodes with a Pod that is not ready. These nodes may hold up a rollout.
 func Suspects(pods []corev1.Pod) []string {
 	var nodes []string
 	for i := range pods {
-		if pod := &pods[i]; pod.Spec.NodeName != "" && placeOf(pod) != "" && !isReady(pod) {
+		if pod := &pods[i]; pod.Spec.NodeName != "" && placeOf(pod) != "" && !Ready(pod) {
 			nodes = append(nodes, pod.Spec.NodeName)
 		}
 	}
@@ -87,7 +134,8 @@ func placeOf(pod *corev1.Pod) string {
 	}
 }
 
-func isReady(pod *corev1.Pod) bool {
+// Ready reports whether a Pod is ready and stays.
+func Ready(pod *corev1.Pod) bool {
 	ready := readiness(pod)
 	return pod.DeletionTimestamp == nil && ready != nil && ready.Status == corev1.ConditionTrue
 }

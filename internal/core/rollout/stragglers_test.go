@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -82,10 +83,21 @@ func TestStragglers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := rollout.State{Missing: tc.missing}.Stragglers(tc.pods, present, map[string]bool{"down": true})
-			if diff := cmp.Diff(tc.want, got); diff != "" || got.OnlyDown() != tc.onlyDown {
+			if diff := cmp.Diff(tc.want, got, cmpopts.IgnoreFields(got, "Unready", "Old")); diff != "" || got.OnlyDown() != tc.onlyDown {
 				t.Errorf("only nodes that are down: %v, want %v (-want +got):\n%s", got.OnlyDown(), tc.onlyDown, diff)
 			}
 		})
+	}
+}
+
+func TestStragglersTellUnreadyNewPodsFromOldOnes(t *testing.T) {
+	for revision, want := range map[string]rollout.Stragglers{
+		"log-1": {Old: true}, "log-2": {Unready: []rollout.Straggler{{Pod: "log-a"}}},
+	} {
+		got := rollout.State{}.Stragglers([]corev1.Pod{member("a", of(revision), unready)}, &rollout.Revision{Name: "log-2"}, nil)
+		if got.Old != want.Old || !cmp.Equal(got.Unready, want.Unready) {
+			t.Errorf("a Pod of %s: %+v", revision, got)
+		}
 	}
 }
 

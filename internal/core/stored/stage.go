@@ -23,6 +23,8 @@ const (
 	Queued
 	// Following: the restart waits for a canary.
 	Following
+	// AwaitingHelm: Helm works on the release of the workload.
+	AwaitingHelm
 	// Held: a policy holds the restart, by its state, its schedule or its interval.
 	Held
 	// Blocked: something outside the policies holds the restart, perhaps for hours.
@@ -71,6 +73,7 @@ var (
 			v1alpha1.ReasonQuietPeriod:        Collecting,
 			v1alpha1.ReasonConcurrencyLimit:   Queued,
 			v1alpha1.ReasonAwaitingCanary:     Following,
+			v1alpha1.ReasonHelmInProgress:     AwaitingHelm,
 			v1alpha1.ReasonMissingSource:      Blocked,
 			v1alpha1.ReasonDisruptionBudget:   Blocked,
 			v1alpha1.ReasonCanaryFailed:       Blocked,

@@ -56,6 +56,8 @@ func whyOpen(name gate.Name, in Input, asked gate.Input) string {
 		return "all that new Pods need exists"
 	case gate.LinkOwner, gate.LinkSyncWindows, gate.LinkSync:
 		return ownerAllows(asked)
+	case gate.LinkHelm:
+		return releaseAllows(asked)
 	case gate.LinkQuiet:
 		period, _ := asked.Scope.Quiet()
 		return waited(asked, period, fmt.Sprintf("the last change came %s ago, and the quiet period is %s",
@@ -127,7 +129,29 @@ func ownerAllows(asked gate.Input) string {
 
 // unused reports whether a link has nothing to ask for this workload.
 func unused(name gate.Name, in Input) bool {
-	return name == gate.LinkBudget && len(in.Facts.Budgets.Selecting) == 0 || name == gate.LinkCanary && in.Facts.Scope.Canaries() == 0
+	return name == gate.LinkBudget && len(in.Facts.Budgets.Selecting) == 0 || name == gate.LinkCanary && in.Facts.Scope.Canaries() == 0 ||
+		name == gate.LinkHelm && in.Facts.Release.Name == ""
+}
+
+func releaseAllows(asked gate.Input) string {
+	release := asked.Release
+	state := fmt.Sprintf("revision %d of the release %s is %s", release.Revision, release.ID, release.Status)
+	switch {
+	case release.Unseen:
+		return "the request shows no wait for the release " + release.String()
+	case release.Revision == 0:
+		return "Helm has no record of the release " + release.String()
+	case !release.Pending():
+		return state
+	case !asked.Stale:
+		return "asked only for stale Pods; " + state
+	case asked.Failing:
+		return state + ", and Helm may be waiting for the Pods that fail"
+	case asked.Now.Before(release.WrittenAt.Add(asked.Scope.RolloutDeadline())):
+		return state + ", and its hook may be waiting for the restart"
+	default:
+		return state + ", and has not moved for " + asked.Scope.RolloutDeadline().String()
+	}
 }
 
 func budgetsAllow(asked gate.Input) string {

@@ -258,6 +258,8 @@ func carriedVerdict(in Input, review assess.Review) Verdict {
 		return Verdict{Undecided, "every change that KICK has read is carried, and " + toRead(in)}
 	case len(review.Brings) > 0:
 		return Verdict{Undecided, "no Pod lacks a change, but one came after the template of a rollout that is not complete"}
+	case len(review.Except.Unready) > 0:
+		return Verdict{Fresh, review.Sentence()}
 	default:
 		if len(review.Unfollowed) > 0 {
 			return Verdict{Fresh, "every running Pod carries the last change of each source that KICK follows"}

@@ -16,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
@@ -66,13 +67,13 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 		g.Facts.RequestGeneration, g.Facts.Manual = r.request.Generation, r.request.Spec.Manual
 		g.Facts.Denied = r.denied()
 	}
-	if err := cmp.Or(g.Refresh(ctx), g.AskBudgets(ctx)); err != nil {
+	if err := cmp.Or(g.Refresh(ctx), g.AskBudgets(ctx), r.askRelease(ctx, g), r.askKeys(ctx, g)); err != nil {
 		return assess.Facts{}, err
 	}
 	g.Facts.Live, g.Facts.Writes, g.Facts.Hazard = true, r.target.Writes(), r.target.Manifest().Hazard()
 	g.Facts.Unobserved = g.Facts.Unobserved && r.HasLedger() // Only the ledger shows whether a source is unobserved.
 	r.askOwners(ctx, g)
-	needs := []assess.Need{assess.NeedRevision, assess.NeedPods, assess.NeedBudgetPods}
+	needs := []assess.Need{assess.NeedRevision, assess.NeedPods, assess.NeedBudgetPods, assess.NeedHooks}
 	if !g.Facts.Evidence.Rollout.Complete {
 		needs = append(needs, assess.NeedObstacle, assess.NeedStragglers)
 	}
@@ -93,6 +94,33 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 	}
 	err := r.askOthers(ctx, g)
 	return g.Facts, err
+}
+
+// askRelease reads the Helm release. A user who may not list its records goes by the request. A preview leaves out this passing wait.
+func (r *factReader) askRelease(ctx context.Context, g *facts.Gathering) error {
+	if r.previews() {
+		return nil
+	}
+	err := g.AskRelease(ctx)
+	if release := &g.Facts.Release; release.Unseen {
+		r.note("the Helm release %s: you may not list its records, so only the request shows a wait for it", release.ID)
+		if r.request != nil && stored.StageOf(&r.request.Status) == stored.AwaitingHelm {
+			release.Reported = r.request.Status.Ready().Message
+		}
+	}
+	return err
+}
+
+// askKeys looks for required keys in sources with too many keys for the ledger. That reads their content, so it needs a restart in sight.
+func (r *factReader) askKeys(ctx context.Context, g *facts.Gathering) (err error) {
+	if r.previews() || r.request != nil && !r.request.Status.Phase.Terminal() {
+		if err = g.Supply(ctx, assess.NeedKeys); apierrors.IsForbidden(err) {
+			r.note("whether large sources have the required keys: %s", reasonOf(err))
+			err = nil
+		}
+	}
+	g.Facts.Unchecked = nil
+	return err
 }
 
 // denied is the API server's refusal of the stamp, as the request shows it.

@@ -74,6 +74,12 @@
   verbs:
   - create
 - apiGroups:
+  - batch
+  resources:
+  - jobs
+  verbs:
+  - list
+- apiGroups:
   - events.k8s.io
   resources:
   - events

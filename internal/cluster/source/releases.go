@@ -1,0 +1,69 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/helm"
+)
+
+// Release returns the newest revision of a Helm release, from the metadata of its records. Helm keeps them in either kind of source.
+func (r *Reader) Release(ctx context.Context, id helm.ID) (helm.Release, error) {
+	release := helm.Release{ID: id}
+	for _, kind := range Kinds() {
+		var records metav1.PartialObjectMetadataList
+		records.APIVersion, records.Kind = "v1", string(kind)+"List"
+		if err := r.Cache.List(ctx, &records, client.InNamespace(id.Namespace), client.MatchingLabels(id.Labels())); err != nil {
+			return helm.Release{ID: id}, fmt.Errorf("list the records of the Helm release %s: %w", id, err)
+		}
+		for i := range records.Items {
+			release = release.With(records.Items[i].Labels, LastWrite(&records.Items[i]))
+		}
+	}
+	return release, nil
+}
+
+// releaseIndex finds the records of a Helm release in the cache.
+const releaseIndex = "release"
+
+func recordedRelease(object any) ([]string, error) {
+	if record, is := object.(*entry); is {
+		if id := helm.Recorded(record.Namespace, record.labels); id != (helm.ID{}) {
+			return []string{id.String()}, nil
+		}
+	}
+	return nil, nil
+}
+
+// List implements client.Reader for the lists that Release makes.
+func (r *cacheReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	records, is := list.(*metav1.PartialObjectMetadataList)
+	asked := (&client.ListOptions{}).ApplyOptions(options)
+	if !is || asked.LabelSelector == nil {
+		return errors.New("list the cache of sources: it lists the records of Helm releases alone")
+	}
+	kind := v1alpha1.SourceKind(strings.TrimSuffix(records.Kind, "List"))
+	if _, err := r.informers.GetInformer(ctx, Metadata(kind)); err != nil {
+		return fmt.Errorf("wait for the first list of sources of kind %s: %w", kind, err)
+	}
+	id := helm.ID{Namespace: asked.Namespace}
+	id.Name, _ = asked.LabelSelector.RequiresExactMatch("name")
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	for _, indexer := range r.indexers[kind] {
+		found, err := indexer.ByIndex(releaseIndex, id.String())
+		if err != nil {
+			return fmt.Errorf("read the cache of sources of kind %s: %w", kind, err)
+		}
+		for _, record := range found {
+			records.Items = append(records.Items, metav1.PartialObjectMetadata{ObjectMeta: record.(*entry).metadata()})
+		}
+	}
+	return nil
+}
