@@ -169,10 +169,16 @@ func (c *Consumer) needs(change freshness.Changes) bool {
 // held reports whether the consumer cannot restart soon. It asks the policies and not the status: when a window opens for all
 // consumers, most requests still show it closed.
 func (c *Consumer) held(now time.Time) bool {
-	status, stage := &c.Request.Status, c.stage()
+	status := &c.Request.Status
 	closed := status.Gate != nil && (status.Gate.Reason == v1alpha1.ReasonNeverOpens || stored.TimeOf(status.Gate.RequeueAt).After(now))
-	lasting := stage == stored.Blocked || stage == stored.Refused || stage == stored.AwaitingRollout || status.Owner != nil && closed
-	return lasting || stage == stored.AwaitingHelm && c.Releasing ||
-		c.Rollout.Paused || c.Rollout.OnDelete || c.Scope.Suspended() || c.Scope.DryRun() ||
+	lasting := c.blocked() || status.Owner != nil && closed
+	return lasting || c.Rollout.Paused || c.Rollout.OnDelete || c.Scope.Suspended() || c.Scope.DryRun() ||
 		!c.Scope.Open(now) && (status.Certificate == nil || closed) // schedule.expiry may have opened it.
+}
+
+// blocked reports whether something outside the policies holds the consumer.
+func (c *Consumer) blocked() bool {
+	stage := c.stage()
+	return stage == stored.Blocked || stage == stored.Refused || stage == stored.AwaitingRollout ||
+		stage == stored.AwaitingHelm && c.Releasing
 }

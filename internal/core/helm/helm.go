@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/validate/content"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 )
 
 // ID names a release. The zero value stands for none.
@@ -21,7 +21,7 @@ func (id ID) String() string { return id.Namespace + "/" + id.Name }
 func Owning(object metav1.Object) ID {
 	annotations := object.GetAnnotations()
 	id := ID{Namespace: annotations["meta.helm.sh/release-namespace"], Name: annotations["meta.helm.sh/release-name"]}
-	if id.Name == "" || len(content.IsLabelValue(id.Name))+len(content.IsDNS1123Label(id.Namespace)) > 0 {
+	if id.Name == "" || len(validation.IsValidLabelValue(id.Name))+len(validation.IsDNS1123Label(id.Namespace)) > 0 {
 		return ID{}
 	}
 	return id
@@ -84,7 +84,7 @@ func (r Release) Hold(deadline time.Duration, now time.Time) *Hold {
 	case r.Reported != "":
 		return &Hold{Message: r.Reported}
 	case r.Status == "failed" && now.Before(pauseEnd):
-		return &Hold{fmt.Sprintf("revision %d of the Helm release %s has just failed, and a rollback may follow", r.Revision, r.ID), pauseEnd}
+		return &Hold{fmt.Sprintf("revision %d of the Helm release %s has just failed; a rollback may follow", r.Revision, r.ID), pauseEnd}
 	case !r.Pending() || !now.Before(end) || r.hookMayWait():
 		return nil
 	}

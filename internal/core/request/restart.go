@@ -40,21 +40,37 @@ func (r restart) try() Step {
 	return step
 }
 
-// pass gathers facts about other workloads only for a restart that nothing else holds.
-func (r restart) pass(input gate.Input) Step {
+// lacking names the next fact that the gate needs, given its answer so far. Facts that cost requests or concern other workloads are
+// gathered only for a restart that nothing else holds.
+func (r restart) lacking(block *gate.Block) assess.Need {
 	facts := r.facts
 	doubtful := func(budget disruption.Budget) bool { return budget.Doubtful(r.Rollout) }
-	switch block := gate.Evaluate(input); {
+	switch {
 	case block != nil && block.Reason == v1alpha1.ReasonHelmInProgress && facts.Release.Pending() && !facts.Release.HooksRead:
-		return Step{Need: assess.NeedHooks}
+		return assess.NeedHooks
+	case block != nil:
+		return assess.NeedNothing
+	case len(facts.Unchecked) > 0:
+		return assess.NeedKeys
+	case r.override:
+		return assess.NeedNothing
+	case facts.Scope.RespectsBudgets() && !facts.Budgets.PodsRead && slices.ContainsFunc(facts.Budgets.Selecting, doubtful):
+		return assess.NeedBudgetPods
+	case facts.Scope.Canaries() > 0 && facts.Peers == nil:
+		return assess.NeedPeers
+	default:
+		return assess.NeedNothing
+	}
+}
+
+// pass takes a restart through the gate.
+func (r restart) pass(input gate.Input) Step {
+	facts, block := r.facts, gate.Evaluate(input)
+	switch need := r.lacking(block); {
+	case need != assess.NeedNothing:
+		return Step{Need: need}
 	case block != nil:
 		return r.hold(block, input)
-	case len(facts.Unchecked) > 0:
-		return Step{Need: assess.NeedKeys}
-	case !r.override && facts.Scope.RespectsBudgets() && !facts.Budgets.PodsRead && slices.ContainsFunc(facts.Budgets.Selecting, doubtful):
-		return Step{Need: assess.NeedBudgetPods}
-	case !r.override && facts.Scope.Canaries() > 0 && facts.Peers == nil:
-		return Step{Need: assess.NeedPeers}
 	case r.Rollout.Paused:
 		return r.awaitResume()
 	case len(facts.Unread) > 0 || facts.Unobserved: // Another source may have changed too, or lack a key that new Pods need.
