@@ -57,6 +57,7 @@ func advise(judged v1alpha1.Policy, parsed policy.Policy, around surroundings) [
 		atReservedNamespace(a), // nothing else matters there
 		atSelection(a),         // a typo, or {} written for "nothing"
 		atOverlap(a),           // a change here may not have the effect it would have alone
+		atOverruled(a),         // a term that a cluster policy voids
 		SpecAdvice(a.spec, parsed, a.now),
 		atGitOps(a), // a restart that the tool may undo half way
 	)
@@ -70,6 +71,7 @@ func SpecAdvice(spec *v1alpha1.KickPolicySpec, parsed policy.Policy, now time.Ti
 		atEndlessWindows(a),       // a window that is no limit, or forbids for ever
 		parsed.Schedule.Over(now), // a freeze of last year
 		atRewrittenDates(a),       // a freeze that ends a day early
+		atFreeze(a),               // a freeze that reaches less, or restrains more, than its writer thinks
 		atQuiet(a),                // a quiet period that is never waited for
 	)
 }
@@ -116,6 +118,9 @@ func atOverlap(a advised) []string {
 	var advice []string
 	byName := func(p, q policy.Policy) int { return cmp.Compare(p.Name, q.Name) }
 	for _, other := range slices.SortedFunc(slices.Values(a.policies), byName) {
+		if other.OnlyRestrains { // It is meant to overlap.
+			continue
+		}
 		var shared []string
 		for _, workload := range a.selected {
 			// A suspended policy or a dry run does not apply beside an active policy.

@@ -159,12 +159,15 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 		momentary: momentary(updated.stamp(annotation), g.clock.Now()),
 	}
 	policies, err := g.scopes.Policies(ctx, request.Namespace)
-	judged.guards = policy.Guards(policies, old.Metadata.Labels, updated.Metadata.Labels)
+	judged.guards = policy.Guards(policies, old.Metadata.Labels, updated.Metadata.Labels, g.clock.Now())
 	return judged, err
 }
 
 // answer turns a verdict into an admission response.
 func answer(decision verdict, request admission.Request) admission.Response {
+	if decision.effect == redirect && decision.policy.StandsInForFreeze {
+		decision.effect = deny
+	}
 	response := admission.Allowed("")
 	switch decision.effect {
 	case deny:

@@ -5,11 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	authenticationv1 "k8s.io/api/authentication/v1"
-	authorizationv1 "k8s.io/api/authorization/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -46,7 +43,7 @@ type kickRequestValidator struct {
 
 // ValidateCreate implements admission.Validator.
 func (v *kickRequestValidator) ValidateCreate(ctx context.Context, created *v1alpha1.KickRequest) (admission.Warnings, error) {
-	faults, err := v.validateProceed(ctx, nil, created)
+	faults, err := v.validateWriter(ctx, &v1alpha1.KickRequest{}, created)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +52,7 @@ func (v *kickRequestValidator) ValidateCreate(ctx context.Context, created *v1al
 
 // ValidateUpdate implements admission.Validator. It checks only the fields that the update changes.
 func (v *kickRequestValidator) ValidateUpdate(ctx context.Context, old, updated *v1alpha1.KickRequest) (admission.Warnings, error) {
-	faults, err := v.validateProceed(ctx, old.Spec.Proceed, updated)
+	faults, err := v.validateWriter(ctx, old, updated)
 	if err != nil {
 		return nil, err
 	}
@@ -67,6 +64,16 @@ func (v *kickRequestValidator) ValidateUpdate(ctx context.Context, old, updated 
 		return nil, invalid("KickRequest", updated.Name, faults)
 	}
 	return nil, v.validate(ctx, old.Spec.Manual, updated, faults)
+}
+
+// validateWriter checks the parts of a request that depend on nothing but who writes them.
+func (v *kickRequestValidator) validateWriter(ctx context.Context, old, judged *v1alpha1.KickRequest) (field.ErrorList, error) {
+	metadataFaults, err := v.validateMetadata(ctx, old, judged)
+	if err != nil {
+		return nil, apierrors.NewInternalError(err)
+	}
+	proceedFaults, err := v.validateProceed(ctx, old.Spec.Proceed, judged)
+	return append(metadataFaults, proceedFaults...), err
 }
 
 // validate checks the target and the manual restart, and reports their faults after the given ones.
@@ -124,38 +131,12 @@ func (v *kickRequestValidator) validateManual(
 	}
 	may := true
 	if asked.Override {
-		if may, err = v.mayOverride(ctx, writer, judged); err != nil {
+		if may, err = v.may(ctx, writer, verbOverride, judged); err != nil {
 			return nil, err
 		}
 	}
-	return validateManual(manualInput{
+	clusterFaults, err := v.validateClusterOverride(ctx, writer, manualPath, asked.Override, asked.ClusterOverride)
+	return append(validateManual(manualInput{
 		old: old, asked: *asked, writer: writer.Username, mayOverride: may, now: v.clock.Now(),
-	}), nil
-}
-
-// mayOverride asks the API server whether the writer has the right to override this request.
-func (v *kickRequestValidator) mayOverride(
-	ctx context.Context, writer authenticationv1.UserInfo, judged *v1alpha1.KickRequest,
-) (bool, error) {
-	extra := make(map[string]authorizationv1.ExtraValue, len(writer.Extra))
-	for key, values := range writer.Extra {
-		extra[key] = authorizationv1.ExtraValue(values)
-	}
-	review := &authorizationv1.LocalSubjectAccessReview{
-		ObjectMeta: metav1.ObjectMeta{Namespace: judged.Namespace},
-		Spec: authorizationv1.SubjectAccessReviewSpec{
-			User:   writer.Username,
-			UID:    writer.UID,
-			Groups: writer.Groups,
-			Extra:  extra,
-			ResourceAttributes: &authorizationv1.ResourceAttributes{
-				Group: v1alpha1.GroupVersion.Group, Version: v1alpha1.GroupVersion.Version, Resource: "kickrequests",
-				Verb: verbOverride, Namespace: judged.Namespace, Name: judged.Name,
-			},
-		},
-	}
-	if err := v.reviews.Create(ctx, review); err != nil {
-		return false, fmt.Errorf("ask whether %s may override request %s: %w", writer.Username, client.ObjectKeyFromObject(judged), err)
-	}
-	return review.Status.Allowed, nil
+	}), clusterFaults...), err
 }

@@ -120,7 +120,10 @@ func TestRequestsFitTheirWorkloadAndClaimNothingFalse(t *testing.T) {
 			if tc.edit != nil {
 				tc.edit(&request)
 			}
-			response := requestHandler(t, nobody, nil).Handle(t.Context(), request)
+			editor := func(spec authorizationv1.SubjectAccessReviewSpec) bool {
+				return spec.ResourceAttributes.Verb != verbOverride
+			}
+			response := requestHandler(t, editor, nil).Handle(t.Context(), request)
 			var fields []string
 			if response.Result.Details != nil {
 				for _, cause := range response.Result.Details.Causes {

@@ -23,7 +23,10 @@ func (v *kickRequestValidator) validateProceed(
 	request, err := admission.RequestFromContext(ctx)
 	writer, may := request.UserInfo, true
 	if err == nil && word.Override {
-		may, err = v.mayOverride(ctx, writer, judged)
+		may, err = v.may(ctx, writer, verbOverride, judged)
+	}
+	if err == nil {
+		faults, err = v.validateClusterOverride(ctx, writer, path, word.Override, word.ClusterOverride)
 	}
 	if err != nil {
 		return nil, apierrors.NewInternalError(err)

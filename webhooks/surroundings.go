@@ -39,7 +39,7 @@ func (s *surroundings) add(ctx context.Context, scopes *facts.Scopes, namespace 
 		if err != nil {
 			return err
 		}
-		s.policies = slices.DeleteFunc(policies, func(other policy.Policy) bool { return other.Name == judged.Name || other.OnlyRestrains })
+		s.policies = slices.DeleteFunc(policies, func(other policy.Policy) bool { return other.Name == judged.Name })
 	}
 	if judged.OnlyRestrains {
 		return nil

@@ -129,7 +129,7 @@ func TestAPolicyGuardsWhatItSelectsBeforeOrAfterTheWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := ""
-			for i, guard := range policy.Guards(policies, tc.old, tc.updated) {
+			for i, guard := range policy.Guards(policies, tc.old, tc.updated, noon) {
 				if i > 0 {
 					got += " "
 				}
@@ -167,7 +167,7 @@ func TestAPolicyOfTheNamespaceCannotWeakenTheGuardOfAClusterPolicy(t *testing.T)
 		if tc.own != nil {
 			policies = append(policies, parse(t, &v1alpha1.KickPolicy{Spec: *tc.own}))
 		}
-		if got := judge(write{updated: new("now"), momentary: true, guards: policy.Guards(policies, nil, nil)}); got.effect != tc.want {
+		if got := judge(write{updated: new("now"), momentary: true, guards: policy.Guards(policies, nil, nil, noon)}); got.effect != tc.want {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 )
 
 // ClusterKickPolicySpec has the fields of a KickPolicySpec, for many namespaces.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.scheduleOnly) || !self.scheduleOnly || !has(self.discovery) && !(has(self.restart) && (has(self.restart.canary) || has(self.restart.maxConcurrent))) && !(has(self.gitOps) && has(self.gitOps.provider) && self.gitOps.provider != 'None')",message="scheduleOnly leaves discovery, gitOps.provider, restart.canary and restart.maxConcurrent without effect; move them to another policy"
 type ClusterKickPolicySpec struct {
 	// namespaceSelector selects namespaces by their labels. Without it the policy applies to all. It never applies to KICK's own.
 	//
@@ -41,6 +43,18 @@ type ClusterKickPolicySpec struct {
 	// +optional
 	Schedule Schedule `json:"schedule,omitzero"`
 
+	// scheduleOnly makes the policy a plain freeze, which restrains by schedule and suspend alone. Its guard applies only while those
+	// hold restarts back. The defaults of its other fields have no effect.
+	//
+	// +optional
+	ScheduleOnly bool `json:"scheduleOnly,omitempty"`
+
+	// overrideRight says whose override passes this policy. Namespace, the default, takes the verb override on kickrequests, which a
+	// RoleBinding can give. Cluster also takes the verb override on clusterkickpolicies, which only a ClusterRoleBinding gives.
+	//
+	// +optional
+	OverrideRight OverrideRight `json:"overrideRight,omitempty"`
+
 	// gitOps makes restarts wait for the tool that deploys the workload.
 	//
 	// +optional
@@ -60,6 +74,19 @@ type ClusterKickPolicySpec struct {
 	// +kubebuilder:default=Enforce
 	Guard GuardMode `json:"guard,omitempty"`
 }
+
+// OverrideRight says where the right has to be granted that passes a ClusterKickPolicy.
+//
+// +kubebuilder:validation:Enum=Namespace;Cluster
+type OverrideRight string
+
+// The rights.
+const (
+	// OverrideInNamespace: the right to override in the workload's namespace is enough.
+	OverrideInNamespace OverrideRight = "Namespace"
+	// OverrideInCluster: the user also needs the right to override cluster policies.
+	OverrideInCluster OverrideRight = "Cluster"
+)
 
 // ClusterKickPolicy manages or restrains the workloads of many namespaces. No policy within a namespace can lift it.
 //

@@ -67,6 +67,12 @@ type Proceed struct {
 	//
 	// +optional
 	Override bool `json:"override,omitempty"`
+
+	// clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
+	// clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+	//
+	// +optional
+	ClusterOverride bool `json:"clusterOverride,omitempty"`
 }
 
 // ID is the name of the rollout in Proceed.
@@ -89,13 +95,13 @@ type RunningCertificate struct {
 	// +required
 	EndsAt metav1.Time `json:"endsAt"`
 
-	// warnedAt is when KICK found that the certificate ends before the schedule opens.
+	// warnedAt is when KICK found that the certificate may end before the restart runs.
 	//
 	// +optional
 	WarnedAt *metav1.MicroTime `json:"warnedAt,omitempty"`
 }
 
-// CertificateWarnedAt is when KICK found that the running certificate ends before the schedule opens, nil if it has not.
+// CertificateWarnedAt is when KICK found that the running certificate may end before the restart runs, nil if it has not.
 func (s *KickRequestStatus) CertificateWarnedAt() *metav1.MicroTime {
 	if s.Certificate == nil {
 		return nil

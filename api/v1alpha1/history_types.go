@@ -29,6 +29,25 @@ type RestartRecord struct {
 	// +optional
 	Manual *ManualRestart `json:"manual,omitempty"`
 
+	// alsoAsked lists the earlier restarts by hand that this restart served too, oldest first. Long reasons are cut.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=10
+	AlsoAsked []ManualRestart `json:"alsoAsked,omitempty"`
+
+	// expiry is set if schedule.expiry let the restart pass closed windows.
+	//
+	// +optional
+	Expiry *ExpiryPassage `json:"expiry,omitempty"`
+
+	// proceeded lists up to four canaries that count as passed by a person's word: those that this restart followed, or its own workload.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=4
+	Proceeded []CanaryPassage `json:"proceeded,omitempty"`
+
 	// waited says what held the restart back.
 	//
 	// +optional
@@ -54,6 +73,39 @@ type RestartRecord struct {
 	//
 	// +optional
 	Failure string `json:"failure,omitempty"`
+}
+
+// ExpiryPassage says which windows a restart passed for the sake of a certificate.
+type ExpiryPassage struct {
+	// policies names up to four policies whose windows were closed, each with its kind.
+	//
+	// +required
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=4
+	Policies []string `json:"policies"`
+
+	// certificate is the certificate that the Pods ran on.
+	//
+	// +required
+	Certificate RunningCertificate `json:"certificate"`
+}
+
+// CanaryPassage says who let workloads go on without the success of their canary.
+type CanaryPassage struct {
+	// canary is the workload, such as deployment/web.
+	//
+	// +required
+	Canary string `json:"canary"`
+
+	// requestedBy is the name of the user.
+	//
+	// +required
+	RequestedBy string `json:"requestedBy"`
+
+	// override is true if the user gave an override.
+	//
+	// +optional
+	Override bool `json:"override,omitempty"`
 }
 
 // Wait says what held a restart back, other than the quiet period.

@@ -59,6 +59,12 @@ type ManualRestart struct {
 	//
 	// +optional
 	Override bool `json:"override,omitempty"`
+
+	// clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
+	// clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+	//
+	// +optional
+	ClusterOverride bool `json:"clusterOverride,omitempty"`
 }
 
 // TargetRef names one workload. The UID distinguishes it from an earlier workload of the same name.
@@ -213,7 +219,7 @@ type KickRequestStatus struct {
 	// +optional
 	Gate *Gate `json:"gate,omitempty"`
 
-	// certificate is the certificate that the stale Pods run on, while windows may keep a renewed one from them.
+	// certificate is the certificate that the stale Pods run on, while a wait may keep a renewed one from them.
 	//
 	// +optional
 	Certificate *RunningCertificate `json:"certificate,omitempty"`
@@ -233,6 +239,13 @@ type KickRequestStatus struct {
 	//
 	// +optional
 	Waited *Wait `json:"waited,omitempty"`
+
+	// wishes lists the last ten restarts by hand that the next restart serves, oldest first. spec.manual holds only the newest.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=10
+	Wishes []ManualRestart `json:"wishes,omitempty"`
 
 	// history lists the last ten restarts, newest first.
 	//

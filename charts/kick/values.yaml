@@ -49,7 +49,7 @@ userRoles:
   # Whether to create the ClusterRoles <prefix>-view, <prefix>-edit, <prefix>-restart and <prefix>-override. The
   # first two aggregate into the cluster's view, edit and admin. You bind the others yourself. With
   # watchNamespaces all four are Roles in each namespace, and you bind them all. Without it there are also
-  # <prefix>-cluster-view and <prefix>-cluster-edit, for ClusterKickPolicies.
+  # <prefix>-cluster-view, <prefix>-cluster-edit and <prefix>-cluster-override, for ClusterKickPolicies.
   create: true
   # The groups that may read ClusterKickPolicies. kubectl kick needs that right to know which policies apply to
   # a workload, and no binding within a namespace can give it.

@@ -70,6 +70,23 @@ rules:
   verbs: [get, list, watch]
 
 ---
+# Source: kick/templates/clusterpolicyroles.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kick-cluster-override
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+rules:
+- apiGroups: [kick.dev]
+  resources: [clusterkickpolicies, kickrequests]
+  verbs: [override]
+
+---
 # Source: kick/templates/generated/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -906,8 +923,12 @@ webhooks:
   matchConditions:
   - expression: request.userInfo.username != "system:serviceaccount:kick-system:kick"
     name: not-by-kick
-  - expression: request.operation == "CREATE" || object.?spec != oldObject.?spec
-    name: spec-written
+  - expression: request.operation == "CREATE" || object.?spec != oldObject.?spec ||
+      object.?metadata.?ownerReferences != oldObject.?metadata.?ownerReferences && !authorizer.group("kick.dev").resource("kickrequests").namespace(request.namespace).name(request.name).check("delete").allowed()
+      || (object.?metadata.?labels != oldObject.?metadata.?labels || object.?metadata.?annotations
+      != oldObject.?metadata.?annotations || object.?metadata.?finalizers != oldObject.?metadata.?finalizers)
+      && !authorizer.group("kick.dev").resource("kickrequests").namespace(request.namespace).name(request.name).check("update").allowed()
+    name: spec-or-metadata-written
   matchPolicy: Equivalent
   name: kickrequest.kick.dev
   rules:

@@ -45,6 +45,9 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 	if finding, misses := selection.OfSources(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
 		found.match = finding
 	}
+	if parsed.Cluster { // Every user may read its status.
+		found.match = found.match.Discreet()
+	}
 	for _, sourceLabels := range t.consumed {
 		if parsed.AdmitsSource(sourceLabels) {
 			found.sources++
@@ -79,16 +82,29 @@ func (t *tally) add(ctx context.Context, namespace string, parsed policy.Policy)
 			continue
 		}
 		t.selected++
-		for _, other := range policies {
-			if other.Name != parsed.Name && other.SelectsWorkload(w.Labels()) {
-				t.shared[other.Name]++
-			}
-		}
+		t.share(parsed, policies, w.Labels())
 		if err := t.addSources(ctx, w); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// share counts a workload for the other policies that select it. A cluster policy does not publish the names of the namespaces' policies.
+func (t *tally) share(parsed policy.Policy, policies []policy.Policy, own labels.Set) {
+	unnamed := false
+	for _, other := range policies {
+		switch {
+		case other.Name == parsed.Name || !other.SelectsWorkload(own):
+		case parsed.Cluster && !other.Cluster:
+			unnamed = true
+		default:
+			t.shared[other.Name]++
+		}
+	}
+	if unnamed {
+		t.shared["KickPolicies"]++
+	}
 }
 
 // addSources adds the existing sources of a workload.

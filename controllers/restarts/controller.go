@@ -130,8 +130,8 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	p.gathering.Sighting, p.gathering.Notes = known.sighting, known.notes.gathered
 	defer c.memory.update(key, func(r *remembered) { r.notes = notes{p.gathering.Notes, p.attempts} })
 	if present == nil {
-		c.slots.release(key)
-		return ctrl.Result{}, p.requestIfStale(ctx)
+		result, err := c.releaseUnrecorded(ctx, target)
+		return result, errors.Join(err, p.requestIfStale(ctx))
 	}
 	p.attempts = p.attempts.of(present)
 	return p.advance(ctx, present)

@@ -71,7 +71,9 @@ func (a asked) whenItRuns(r *v1alpha1.KickRequest, now time.Time) (text string, 
 
 // closed asks the links of the gate that depend on the policies alone. KICK asks them only after a running rollout.
 func (a asked) closed(now time.Time) *gate.Block {
-	for _, link := range gate.Links(gate.Input{Scope: a.scope, Now: now, Stale: true, Override: a.request.Spec.Manual.Override}) {
+	manual := a.request.Spec.Manual
+	input := gate.Input{Scope: a.scope, Now: now, Stale: true, Override: manual.Override, ClusterOverride: manual.ClusterOverride}
+	for _, link := range gate.Links(input) {
 		if link.Block != nil && (link.Name == gate.LinkSuspend || link.Name == gate.LinkDryRun || link.Name == gate.LinkSchedule) {
 			return link.Block
 		}

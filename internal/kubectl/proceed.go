@@ -42,8 +42,14 @@ func proceed(ctx context.Context, s *session, name string, override bool) error 
 	if err != nil {
 		return err
 	}
+	clusterOverride, err := s.overridesCanary(ctx, followers)
+	if err != nil {
+		return err
+	}
 	written := canary.DeepCopy()
-	written.Spec.Proceed = &v1alpha1.Proceed{Stamp: canary.Status.CurrentRollout.ID(), RequestedBy: user, Override: override}
+	written.Spec.Proceed = &v1alpha1.Proceed{
+		Stamp: canary.Status.CurrentRollout.ID(), RequestedBy: user, Override: override, ClusterOverride: clusterOverride,
+	}
 	if err := s.Client.Patch(ctx, written, client.MergeFrom(canary)); err != nil {
 		return fmt.Errorf("let the followers of %s go on: %w", targetOf(canary), err)
 	}

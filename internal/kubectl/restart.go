@@ -117,13 +117,17 @@ func (s restarter) askAll(ctx context.Context, installed *installation.Manager, 
 	if err != nil {
 		return nil, err
 	}
+	clusterOverride, err := s.overridesCluster(ctx, s.options.override, policies)
+	if err != nil {
+		return nil, err
+	}
 	targets, failures := chosen.read(ctx, s.Cluster)
 	for _, target := range targets {
 		switch scope, name := policy.ScopeOf(policies, target.Labels()), shown(target.Key); {
 		case scope.Managed():
 			written, err := s.ask(ctx, target, &v1alpha1.ManualRestart{
 				RequestedAt: metav1.NewMicroTime(s.Now().UTC().Truncate(time.Microsecond)), RequestedBy: user,
-				Reason: s.options.reason, Override: s.options.override,
+				Reason: s.options.reason, Override: s.options.override, ClusterOverride: clusterOverride,
 			})
 			if failures = errors.Join(failures, err); err == nil {
 				restarts = append(restarts, asked{request: written, scope: scope})

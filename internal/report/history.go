@@ -27,6 +27,10 @@ func Why(record *v1alpha1.RestartRecord) string {
 		length := duration.HumanDuration(max(0, record.StartedAt.Sub(waited.Since.Time)))
 		parts = append(parts, fmt.Sprintf("waited %s (%s)", length, strings.Join(waited.Reasons, ", ")))
 	}
+	parts = append(parts, passages(record)...)
+	if len(record.AlsoAsked) > 0 {
+		parts = append(parts, "also asked for by "+strings.Join(alsoAskedBy(record), ", "))
+	}
 	if manual := record.Manual; manual != nil {
 		if manual.Override {
 			parts = append(parts, "with override")
@@ -36,6 +40,34 @@ func Why(record *v1alpha1.RestartRecord) string {
 		}
 	}
 	return strings.Join(parts, "; ")
+}
+
+// passages describes the exceptions by which a restart passed the gate, or let others pass.
+func passages(record *v1alpha1.RestartRecord) (parts []string) {
+	if expiry := record.Expiry; expiry != nil {
+		running := expiry.Certificate
+		parts = append(parts, fmt.Sprintf("passed the windows of %s by schedule.expiry (the certificate of %s %s ends at %s)",
+			strings.Join(expiry.Policies, ", "), running.Kind, running.Name, running.EndsAt.UTC().Format(time.RFC3339)))
+	}
+	for _, word := range record.Proceeded {
+		part := fmt.Sprintf("%s said proceed for the canary %s", word.RequestedBy, word.Canary)
+		if word.Override {
+			part += " with override"
+		}
+		parts = append(parts, part)
+	}
+	return parts
+}
+
+func alsoAskedBy(record *v1alpha1.RestartRecord) (people []string) {
+	for _, wish := range record.AlsoAsked {
+		person := wish.RequestedBy
+		if wish.Reason != "" {
+			person += fmt.Sprintf(" (%q)", wish.Reason)
+		}
+		people = append(people, person)
+	}
+	return people
 }
 
 // LogValues returns an ended restart as the keys and values of a log line.
@@ -53,6 +85,12 @@ func LogValues(record *v1alpha1.RestartRecord) []any {
 	}
 	if manual := record.Manual; manual != nil {
 		values = append(values, "requestedBy", manual.RequestedBy, "reason", manual.Reason, "override", manual.Override)
+	}
+	if len(record.AlsoAsked) > 0 {
+		values = append(values, "alsoAskedBy", alsoAskedBy(record))
+	}
+	if passed := passages(record); len(passed) > 0 {
+		values = append(values, "exceptions", passed)
 	}
 	if waited := record.Waited; waited != nil {
 		values = append(values, "waitedSince", waited.Since.UTC().Format(time.RFC3339), "waitedFor", waited.Reasons)

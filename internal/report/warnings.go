@@ -14,7 +14,7 @@ const (
 	EventImmutableRecreated   = "ImmutableSourceRecreated"
 )
 
-// CertificateEndsFirst says that the certificate of the Pods ends before the schedule opens.
+// CertificateEndsFirst says that the certificate of the Pods may end before its renewal reaches them.
 func (e *Events) CertificateEndsFirst(workload runtime.Object, request *v1alpha1.KickRequest) {
 	e.Recorder.Eventf(workload, request, corev1.EventTypeWarning, EventCertificateEndsFirst, actionEvaluate,
 		"%s", note(request.Status.Ready().Message))

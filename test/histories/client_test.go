@@ -17,6 +17,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/displaced"
+	wishes "github.com/kick-dev/kick/internal/core/wish"
 )
 
 var (
@@ -87,7 +88,9 @@ func (w writer) Create(_ context.Context, object client.Object, _ ...client.Crea
 			return apierrors.NewAlreadyExists(schema.GroupResource{}, object.GetName())
 		}
 		object.SetGeneration(1)
-		w.save(object)
+		if w.save(object); object.GetAnnotations()[wishes.Annotation] != "" {
+			c.wishTaken(object.(*v1alpha1.KickRequest))
+		}
 		c.after(300*time.Millisecond, c.collectGarbage) // The owner may be gone already.
 		return nil
 	})
@@ -141,16 +144,19 @@ func (w writer) Delete(_ context.Context, object client.Object, options ...clien
 	})
 }
 
-// Patch applies a patch to a workload. Only the preconditions in the patch keep it from a workload that has changed.
+// Patch applies a patch. Only the preconditions in the patch keep it from an object that has changed.
 func (w writer) Patch(_ context.Context, object client.Object, patch client.Patch, _ ...client.PatchOption) error {
 	c := w.m.c
 	return w.change(object, func(present client.Object) error {
-		patched, err := apply(patch, present)
+		patched, err := apply(patch, must(patch.Data(object)), present)
 		switch {
 		case err != nil:
 			return apierrors.NewInvalid(schema.GroupKind{}, object.GetName(), nil)
 		case patched.GetResourceVersion() != present.GetResourceVersion():
 			return errConflict
+		case patched.GetAnnotations()[wishes.Annotation] != present.GetAnnotations()[wishes.Annotation]:
+			w.moveWish(object, patched)
+			return nil
 		case c.denies:
 			return apierrors.NewForbidden(schema.GroupResource{}, object.GetName(), errors.New("no restarts today"))
 		}
@@ -168,8 +174,7 @@ func (w writer) Patch(_ context.Context, object client.Object, patch client.Patc
 	})
 }
 
-func apply(patch client.Patch, object client.Object) (client.Object, error) {
-	data := must(patch.Data(object))
+func apply(patch client.Patch, data []byte, object client.Object) (client.Object, error) {
 	if patch.Type() == types.MergePatchType {
 		return decode(must(jsonpatch.MergePatch(encode(object), data)), object), nil
 	}

@@ -1,5 +1,5 @@
 // Package histories holds only tests. They run the real reconcilers and watch handlers of changes and restarts against a model cluster,
-// in virtual time. The model knows what every container has really read, so the promises I1 to I8 are checked against the truth and not
+// in virtual time. The model knows what every container has really read, so the promises I1 to I9 are checked against the truth and not
 // against KICK's own evidence. One goroutine runs at a time, and a seed always gives the same history.
 //
 // The cluster:
@@ -32,9 +32,10 @@
 //
 //	promises    a story for each promise
 //	node        stories that were seen on a real node
-//	canaries    stories of canaries
+//	canaries    stories of canaries; clustercanaries has those under a cluster policy
 //	leaders     two leaders whose requests overtake each other
 //	random      random histories, made of actions, wishes and mishaps; settle ends them
+//	word        random histories under cluster policies, which nothing in the namespace lifts; redirects has their guard
 //	together    random histories of workloads that share a canary or a budget
 //
 // `make soak-model` runs many more histories. The flags -rapid.checks, -rapid.steps and -rapid.seed set how many, how long and which.

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	wishes "github.com/kick-dev/kick/internal/core/wish"
 )
 
 // inSeconds rounds a time down, as the API server does.
@@ -29,6 +30,9 @@ func (w *workload) object() client.Object {
 		Namespace: namespace, Name: w.key.name, UID: w.uid, Generation: w.generation, Labels: w.labels,
 		CreationTimestamp: inSeconds(w.created),
 	}
+	if w.redirected != "" {
+		metav1.SetMetaDataAnnotation(&meta, wishes.Annotation, w.redirected)
+	}
 	switch w.key.kind {
 	case v1alpha1.Deployment:
 		return w.deployment(meta)
@@ -41,7 +45,7 @@ func (w *workload) object() client.Object {
 
 func (w *workload) deployment(meta metav1.ObjectMeta) *appsv1.Deployment {
 	if w.status.revisionNumber > 0 {
-		meta.Annotations = map[string]string{"deployment.kubernetes.io/revision": strconv.FormatInt(w.status.revisionNumber, 10)}
+		metav1.SetMetaDataAnnotation(&meta, "deployment.kubernetes.io/revision", strconv.FormatInt(w.status.revisionNumber, 10))
 	}
 	replicas := w.spec.replicas
 	d := &appsv1.Deployment{

@@ -10,11 +10,14 @@ import (
 // permittedSince returns since when nothing about a workload itself has held its restart back. It returns false if something still does.
 func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (time.Time, bool) {
 	c, since := j.c, calm
-	override := owed.wish != nil && owed.wish.Override
+	binding := v.rules
+	if owed.wish != nil {
+		binding = binding.despite(&owed.wish.ManualRestart)
+	}
 	switch {
 	case !v.rules.act(), c.denies, w.spec.paused, c.missesSource(w):
 		return since, false
-	case !override && (!v.rules.open(c.now) || !v.rules.reconciled(c.owners[w.key])):
+	case !binding.open(c.now), !binding.reconciled(c.owners[w.key]):
 		return since, false
 	case w.spec.onDelete && w.kicks.value != "" && w.spec.id.stamp == w.kicks.value:
 		return since, false // The stamp is there, and a person replaces the Pods.
@@ -24,8 +27,8 @@ func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (
 	default:
 		since = w.stuckAt(calm, v.rules)
 	}
-	if !override {
-		since = latest(since, v.rules.openSince(c.now, since))
+	if len(binding) > 0 {
+		since = latest(since, binding.openSince(c.now, since))
 	}
 	if owed.wish == nil {
 		quiet := v.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })

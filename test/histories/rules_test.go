@@ -50,11 +50,32 @@ func matches(selector *metav1.LabelSelector, labels map[string]string) bool {
 	return true
 }
 
-// rulesFor picks the acting policies, else the dry runs, else the suspended policies.
+// rulesFor adds the word of the cluster to the policies that manage a workload.
 func rulesFor(objects store, labels map[string]string) rules {
+	managers := managersOf(objects, labels)
+	all := managers
+	for _, p := range clusterRules(objects, labels) {
+		binds := p.Spec.Suspend || restrainsOnly(p) && !p.Spec.DryRun
+		if len(managers) > 0 && binds && !all.has(p) {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// has reports whether the rules hold this version of a policy.
+func (r rules) has(p *v1alpha1.KickPolicy) bool {
+	return slices.ContainsFunc(r, func(q *v1alpha1.KickPolicy) bool { return q.ResourceVersion == p.ResourceVersion })
+}
+
+// managersOf picks the acting policies, else the dry runs, else the suspended policies.
+func managersOf(objects store, labels map[string]string) rules {
 	var acting, dry, suspended rules
+	all := slices.DeleteFunc(clusterRules(objects, labels), restrainsOnly)
 	for _, object := range objects.all("KickPolicy") {
-		p := object.(*v1alpha1.KickPolicy)
+		all = append(all, object.(*v1alpha1.KickPolicy))
+	}
+	for _, p := range all {
 		switch {
 		case !matches(&p.Spec.Discovery.WorkloadSelector, labels):
 		case p.Spec.Suspend:
@@ -76,7 +97,9 @@ func rulesFor(objects store, labels map[string]string) rules {
 }
 
 // act reports whether the rules restart anything at all.
-func (r rules) act() bool { return len(r) > 0 && !r[0].Spec.Suspend && !r[0].Spec.DryRun }
+func (r rules) act() bool {
+	return len(r) > 0 && !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return p.Spec.Suspend || p.Spec.DryRun })
+}
 
 func (r rules) open(at time.Time) bool {
 	return !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return !open(p.Spec.Schedule, at) })
@@ -84,7 +107,7 @@ func (r rules) open(at time.Time) bool {
 
 func admits(p *v1alpha1.KickPolicy, labels map[string]string) bool {
 	selector := p.Spec.Discovery.DependencySelector
-	return labels["kick.dev/ignore"] != "true" && (selector == nil || matches(selector, labels))
+	return !restrainsOnly(p) && labels["kick.dev/ignore"] != "true" && (selector == nil || matches(selector, labels))
 }
 
 func (r rules) admits(labels map[string]string) bool {

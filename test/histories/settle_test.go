@@ -57,6 +57,7 @@ func (m *machine) leaveOneManager() {
 func (m *machine) repair() {
 	c := m.c
 	c.deny(false)
+	c.thaw()
 	for _, object := range c.objects.all("KickPolicy") {
 		spec := object.(*v1alpha1.KickPolicy).Spec
 		if closed := slices.Contains(spec.Schedule.Windows, unreadable); closed || spec.Suspend || spec.DryRun {

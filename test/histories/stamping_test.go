@@ -16,6 +16,7 @@ import (
 // weigh checks a stamp when it is decided. A manager may decide on an outdated cache, so a broken promise is only an objection so far.
 func (j *judge) weigh(d *decision) {
 	j.permitted(d)
+	j.obeysCluster(d)
 	j.limited(d)
 	j.undisturbed(d)
 	j.caused(d)
@@ -107,9 +108,9 @@ func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
 		return false
 	case last == nil:
 		return m.since.Equal(m.c.now) && r.Status.CurrentRollout.StartedAt.Add(tolerance).Before(m.since) &&
-			slices.Contains(rulesFor(m.cache, w.labels), p)
+			rulesFor(m.cache, w.labels).has(p)
 	default:
-		return last.Request.UID == r.UID && holdsSlot(&last.Step.Status) && slices.Contains(last.rules, p)
+		return last.Request.UID == r.UID && holdsSlot(&last.Step.Status) && last.rules.has(p)
 	}
 }
 
@@ -171,7 +172,7 @@ func (j *judge) restrained(d *decision) {
 	quiet := d.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
 	most := d.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MaxQuiet })
 	open := stored.Uncovered(&d.Request.Status, d.Facts.Changes)
-	ruledAt := instant.Latest(j.c.ruledAt, d.m.heard["KickPolicy"])
+	ruledAt := instant.Latest(j.c.ruledAt, d.m.heard["KickPolicy"], d.m.heard["ClusterKickPolicy"])
 	if record := d.Request.Status.CurrentRollout; record != nil && len(open) == 0 && !ruledAt.Before(record.StartedAt.Add(-tolerance)) {
 		return // These changes have had their quiet period under other policies.
 	}

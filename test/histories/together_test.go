@@ -153,7 +153,7 @@ func (m *machine) proceed() {
 	for _, object := range m.c.objects.all("KickRequest") {
 		if r := object.(*v1alpha1.KickRequest).DeepCopy(); m.judge.canaries == nil && r.Status.Phase == v1alpha1.PhaseFailed {
 			r.Generation++
-			r.Spec.Proceed = &v1alpha1.Proceed{Stamp: r.Status.CurrentRollout.Stamp, RequestedBy: "alice"}
+			r.Spec.Proceed = &v1alpha1.Proceed{Stamp: r.Status.CurrentRollout.Stamp, RequestedBy: "alice", Override: true, ClusterOverride: true}
 			m.c.disturb(0)
 			m.c.put(r)
 		}

@@ -42,6 +42,8 @@ type workload struct {
 	revisions  []*revision
 	pods       []*pod
 	syncing    bool
+	// redirected is the annotation that carries a redirected restart, empty for none.
+	redirected string
 	// noted are the replicas that the controller of a Deployment has scaled its ReplicaSets for.
 	noted int32
 	// past holds the recent states of the Pods, and unkept is true if the Pods have changed since.

@@ -214,5 +214,7 @@ var _ = Describe("A certificate that ends before the schedule opens", func() {
 		restarted(ctx, 0, gateway)
 		expiry("3h")
 		restarted(ctx, 1, gateway)
+		Expect(lastRestart(ctx, gateway).Expiry).To(And(
+			HaveField("Policies", ConsistOf("KickPolicy/everything")), HaveField("Certificate.Name", "gateway-tls")))
 	}, NodeTimeout(patience*2))
 })

@@ -42,7 +42,7 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 	case KickPolicy:
 		return []admissionregistrationv1.MatchCondition{specWritten(), notOnlySuspended()}
 	case KickRequest:
-		return []admissionregistrationv1.MatchCondition{notBy(account), specWritten()}
+		return []admissionregistrationv1.MatchCondition{notBy(account), requestWritten()}
 	case Guard:
 		return []admissionregistrationv1.MatchCondition{notBy(account), restartWritten(), noRollback()}
 	case Rollback:
@@ -87,6 +87,22 @@ func specWritten() admissionregistrationv1.MatchCondition {
 	return admissionregistrationv1.MatchCondition{
 		Name:       "spec-written",
 		Expression: `request.operation == "CREATE" || object.?spec != oldObject.?spec`,
+	}
+}
+
+// requestWritten skips the metadata of a request only for users who may write it. So they can label a request while KICK is down.
+func requestWritten() admissionregistrationv1.MatchCondition {
+	changed := func(field string) string {
+		return fmt.Sprintf("object.?metadata.?%[1]s != oldObject.?metadata.?%[1]s", field)
+	}
+	mayNot := func(verb string) string {
+		return fmt.Sprintf(`!authorizer.group(%q).resource("kickrequests").namespace(request.namespace).name(request.name).check(%q).allowed()`,
+			v1alpha1.GroupVersion.Group, verb)
+	}
+	return admissionregistrationv1.MatchCondition{
+		Name: "spec-or-metadata-written",
+		Expression: fmt.Sprintf("%s || %s && %s || (%s || %s || %s) && %s", specWritten().Expression,
+			changed("ownerReferences"), mayNot("delete"), changed("labels"), changed("annotations"), changed("finalizers"), mayNot("update")),
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/cel-go/cel"
+	"github.com/google/cel-go/common/types"
+	"github.com/google/cel-go/common/types/ref"
 
 	"github.com/kick-dev/kick/webhooks/registration"
 )
@@ -16,8 +18,8 @@ const kick = "system:serviceaccount:kick-system:kick"
 // none.
 func called(t *testing.T, webhook, user, operation, old, updated string) bool {
 	t.Helper()
-	env, err := cel.NewEnv(cel.OptionalTypes(), cel.Variable("object", cel.DynType), cel.Variable("oldObject", cel.DynType),
-		cel.Variable("request", cel.DynType))
+	env, err := cel.NewEnv(append(authorizer(), cel.OptionalTypes(), cel.Variable("object", cel.DynType),
+		cel.Variable("oldObject", cel.DynType), cel.Variable("request", cel.DynType))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +38,10 @@ func called(t *testing.T, webhook, user, operation, old, updated string) bool {
 		}
 		holds, _, err := program.Eval(map[string]any{
 			"object": object(t, updated), "oldObject": object(t, old),
-			"request": map[string]any{"operation": operation, "userInfo": map[string]any{"username": user}},
+			"request": map[string]any{
+				"operation": operation, "namespace": "shop", "name": "web", "userInfo": map[string]any{"username": user},
+			},
+			"authorizer": user,
 		})
 		if err != nil {
 			t.Fatalf("%s: %v", condition.Name, err)
@@ -46,6 +51,20 @@ func called(t *testing.T, webhook, user, operation, old, updated string) bool {
 		}
 	}
 	return true
+}
+
+// authorizer stands in for that of the API server. Its value is the name of the user, and alice has every right.
+func authorizer() []cel.EnvOption {
+	options := []cel.EnvOption{
+		cel.Variable("authorizer", cel.StringType),
+		cel.Function("allowed", cel.MemberOverload("allowed", []*cel.Type{cel.StringType}, cel.BoolType,
+			cel.UnaryBinding(func(user ref.Val) ref.Val { return user.Equal(types.String("alice")) }))),
+	}
+	for _, name := range []string{"group", "resource", "namespace", "name", "check"} {
+		options = append(options, cel.Function(name, cel.MemberOverload(name, []*cel.Type{cel.StringType, cel.StringType}, cel.StringType,
+			cel.BinaryBinding(func(user, _ ref.Val) ref.Val { return user }))))
+	}
+	return options
 }
 
 func object(t *testing.T, text string) any {
@@ -149,6 +168,7 @@ func TestTheValidatorsAreCalledOnlyWhenASpecIsWritten(t *testing.T) {
 		"a request created by KICK": {registration.KickRequest, kick, "CREATE", "", first, false},
 		"a request changed":         {registration.KickRequest, "alice", "UPDATE", first, second, true},
 		"a request labelled":        {registration.KickRequest, "alice", "UPDATE", first, labelled, false},
+		"a request labelled by ci":  {registration.KickRequest, "ci", "UPDATE", first, labelled, true},
 		"a policy created by KICK":  {registration.KickPolicy, kick, "CREATE", "", first, true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -13,6 +13,17 @@ rules:
   resources: [clusterkickpolicies]
   verbs: [{{ $verbs }}]
 {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ include "kick.fullname" $ }}-cluster-override
+  labels:
+    {{- include "kick.labels" $ | nindent 4 }}
+rules:
+- apiGroups: [kick.dev]
+  resources: [clusterkickpolicies, kickrequests]
+  verbs: [override]
 {{- with .Values.userRoles.clusterPolicyReaders }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

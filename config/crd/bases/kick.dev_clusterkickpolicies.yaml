@@ -308,6 +308,14 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-map-type: atomic
+              overrideRight:
+                description: |-
+                  overrideRight says whose override passes this policy. Namespace, the default, takes the verb override on kickrequests, which a
+                  RoleBinding can give. Cluster also takes the verb override on clusterkickpolicies, which only a ClusterRoleBinding gives.
+                enum:
+                - Namespace
+                - Cluster
+                type: string
               restart:
                 default: {}
                 description: restart sets the pace of restarts. maxConcurrent counts
@@ -509,12 +517,24 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                 type: object
+              scheduleOnly:
+                description: |-
+                  scheduleOnly makes the policy a plain freeze, which restrains by schedule and suspend alone. Its guard applies only while those
+                  hold restarts back. The defaults of its other fields have no effect.
+                type: boolean
               suspend:
                 default: false
                 description: suspend holds back every restart that this policy applies
                   to, even if an active policy selects the workload too.
                 type: boolean
             type: object
+            x-kubernetes-validations:
+            - message: scheduleOnly leaves discovery, gitOps.provider, restart.canary
+                and restart.maxConcurrent without effect; move them to another policy
+              rule: '!has(self.scheduleOnly) || !self.scheduleOnly || !has(self.discovery)
+                && !(has(self.restart) && (has(self.restart.canary) || has(self.restart.maxConcurrent)))
+                && !(has(self.gitOps) && has(self.gitOps.provider) && self.gitOps.provider
+                != ''None'')'
           status:
             description: status is written by KICK alone.
             properties:

@@ -92,6 +92,11 @@ spec:
                   manual asks for a restart by hand, as if a source had changed. The restart skips the quiet period and the minimum interval. It
                   waits for windows and GitOps checks, unless override is set.
                 properties:
+                  clusterOverride:
+                    description: |-
+                      clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
+                      clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                    type: boolean
                   override:
                     description: |-
                       override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
@@ -127,6 +132,11 @@ spec:
                 description: proceed lets the workloads go on that wait for this one
                   as their canary. kubectl kick proceed sets it.
                 properties:
+                  clusterOverride:
+                    description: |-
+                      clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
+                      clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                    type: boolean
                   override:
                     description: override is needed where a ClusterKickPolicy asks
                       for the canary. The user needs the verb override on kickrequests.
@@ -242,7 +252,7 @@ spec:
                 type: integer
               certificate:
                 description: certificate is the certificate that the stale Pods run
-                  on, while windows may keep a renewed one from them.
+                  on, while a wait may keep a renewed one from them.
                 properties:
                   endsAt:
                     description: endsAt is the end of the certificate's validity.
@@ -256,7 +266,7 @@ spec:
                     type: string
                   warnedAt:
                     description: warnedAt is when KICK found that the certificate
-                      ends before the schedule opens.
+                      may end before the restart runs.
                     format: date-time
                     type: string
                 required:
@@ -419,10 +429,97 @@ spec:
                     description: draft moves into status.history once the stamp is
                       on the Pod template.
                     properties:
+                      alsoAsked:
+                        description: alsoAsked lists the earlier restarts by hand
+                          that this restart served too, oldest first. Long reasons
+                          are cut.
+                        items:
+                          description: ManualRestart asks for a restart by hand.
+                          properties:
+                            clusterOverride:
+                              description: |-
+                                clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
+                                clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                              type: boolean
+                            override:
+                              description: |-
+                                override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
+                                The user needs the verb override on kickrequests. KICK ignores
+                                the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
+                                concurrent restarts still apply.
+                              type: boolean
+                            reason:
+                              description: reason explains the restart to later readers.
+                              maxLength: 1024
+                              type: string
+                            requestedAt:
+                              description: |-
+                                requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
+                                that were created later need no restart. Set a later time to ask again.
+
+                                Example: 2026-08-06T08:20:00.000000Z
+                              format: date-time
+                              maxLength: 32
+                              pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
+                              type: string
+                            requestedBy:
+                              description: requestedBy is the name of the user who
+                                asks. The webhook refuses any other name.
+                              maxLength: 512
+                              minLength: 1
+                              type: string
+                          required:
+                          - requestedAt
+                          - requestedBy
+                          type: object
+                        maxItems: 10
+                        type: array
+                        x-kubernetes-list-type: atomic
                       endedAt:
                         description: endedAt is when the restart got its result.
                         format: date-time
                         type: string
+                      expiry:
+                        description: expiry is set if schedule.expiry let the restart
+                          pass closed windows.
+                        properties:
+                          certificate:
+                            description: certificate is the certificate that the Pods
+                              ran on.
+                            properties:
+                              endsAt:
+                                description: endsAt is the end of the certificate's
+                                  validity.
+                                format: date-time
+                                type: string
+                              kind:
+                                description: kind of the source.
+                                type: string
+                              name:
+                                description: name of the source.
+                                type: string
+                              warnedAt:
+                                description: warnedAt is when KICK found that the
+                                  certificate may end before the restart runs.
+                                format: date-time
+                                type: string
+                            required:
+                            - endsAt
+                            - kind
+                            - name
+                            type: object
+                          policies:
+                            description: policies names up to four policies whose
+                              windows were closed, each with its kind.
+                            items:
+                              type: string
+                            maxItems: 4
+                            type: array
+                            x-kubernetes-list-type: atomic
+                        required:
+                        - certificate
+                        - policies
+                        type: object
                       failure:
                         description: failure is the beginning of the message with
                           which the request failed. It stays if the restart succeeds
@@ -432,6 +529,11 @@ spec:
                         description: manual says who asked for the restart, and why.
                           Its override is true only if KICK honored the override.
                         properties:
+                          clusterOverride:
+                            description: |-
+                              clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
+                              clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                            type: boolean
                           override:
                             description: |-
                               override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
@@ -463,6 +565,30 @@ spec:
                         - requestedAt
                         - requestedBy
                         type: object
+                      proceeded:
+                        description: 'proceeded lists up to four canaries that count
+                          as passed by a person''s word: those that this restart followed,
+                          or its own workload.'
+                        items:
+                          description: CanaryPassage says who let workloads go on
+                            without the success of their canary.
+                          properties:
+                            canary:
+                              description: canary is the workload, such as deployment/web.
+                              type: string
+                            override:
+                              description: override is true if the user gave an override.
+                              type: boolean
+                            requestedBy:
+                              description: requestedBy is the name of the user.
+                              type: string
+                          required:
+                          - canary
+                          - requestedBy
+                          type: object
+                        maxItems: 4
+                        type: array
+                        x-kubernetes-list-type: atomic
                       result:
                         description: |-
                           result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
@@ -639,10 +765,96 @@ spec:
                 items:
                   description: RestartRecord describes one restart by KICK.
                   properties:
+                    alsoAsked:
+                      description: alsoAsked lists the earlier restarts by hand that
+                        this restart served too, oldest first. Long reasons are cut.
+                      items:
+                        description: ManualRestart asks for a restart by hand.
+                        properties:
+                          clusterOverride:
+                            description: |-
+                              clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
+                              clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                            type: boolean
+                          override:
+                            description: |-
+                              override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
+                              The user needs the verb override on kickrequests. KICK ignores
+                              the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
+                              concurrent restarts still apply.
+                            type: boolean
+                          reason:
+                            description: reason explains the restart to later readers.
+                            maxLength: 1024
+                            type: string
+                          requestedAt:
+                            description: |-
+                              requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
+                              that were created later need no restart. Set a later time to ask again.
+
+                              Example: 2026-08-06T08:20:00.000000Z
+                            format: date-time
+                            maxLength: 32
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
+                            type: string
+                          requestedBy:
+                            description: requestedBy is the name of the user who asks.
+                              The webhook refuses any other name.
+                            maxLength: 512
+                            minLength: 1
+                            type: string
+                        required:
+                        - requestedAt
+                        - requestedBy
+                        type: object
+                      maxItems: 10
+                      type: array
+                      x-kubernetes-list-type: atomic
                     endedAt:
                       description: endedAt is when the restart got its result.
                       format: date-time
                       type: string
+                    expiry:
+                      description: expiry is set if schedule.expiry let the restart
+                        pass closed windows.
+                      properties:
+                        certificate:
+                          description: certificate is the certificate that the Pods
+                            ran on.
+                          properties:
+                            endsAt:
+                              description: endsAt is the end of the certificate's
+                                validity.
+                              format: date-time
+                              type: string
+                            kind:
+                              description: kind of the source.
+                              type: string
+                            name:
+                              description: name of the source.
+                              type: string
+                            warnedAt:
+                              description: warnedAt is when KICK found that the certificate
+                                may end before the restart runs.
+                              format: date-time
+                              type: string
+                          required:
+                          - endsAt
+                          - kind
+                          - name
+                          type: object
+                        policies:
+                          description: policies names up to four policies whose windows
+                            were closed, each with its kind.
+                          items:
+                            type: string
+                          maxItems: 4
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      required:
+                      - certificate
+                      - policies
+                      type: object
                     failure:
                       description: failure is the beginning of the message with which
                         the request failed. It stays if the restart succeeds after
@@ -652,6 +864,11 @@ spec:
                       description: manual says who asked for the restart, and why.
                         Its override is true only if KICK honored the override.
                       properties:
+                        clusterOverride:
+                          description: |-
+                            clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
+                            clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                          type: boolean
                         override:
                           description: |-
                             override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
@@ -683,6 +900,30 @@ spec:
                       - requestedAt
                       - requestedBy
                       type: object
+                    proceeded:
+                      description: 'proceeded lists up to four canaries that count
+                        as passed by a person''s word: those that this restart followed,
+                        or its own workload.'
+                      items:
+                        description: CanaryPassage says who let workloads go on without
+                          the success of their canary.
+                        properties:
+                          canary:
+                            description: canary is the workload, such as deployment/web.
+                            type: string
+                          override:
+                            description: override is true if the user gave an override.
+                            type: boolean
+                          requestedBy:
+                            description: requestedBy is the name of the user.
+                            type: string
+                        required:
+                        - canary
+                        - requestedBy
+                        type: object
+                      maxItems: 4
+                      type: array
+                      x-kubernetes-list-type: atomic
                     result:
                       description: |-
                         result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
@@ -873,6 +1114,51 @@ spec:
                 - reasons
                 - since
                 type: object
+              wishes:
+                description: wishes lists the last ten restarts by hand that the next
+                  restart serves, oldest first. spec.manual holds only the newest.
+                items:
+                  description: ManualRestart asks for a restart by hand.
+                  properties:
+                    clusterOverride:
+                      description: |-
+                        clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
+                        clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                      type: boolean
+                    override:
+                      description: |-
+                        override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
+                        The user needs the verb override on kickrequests. KICK ignores
+                        the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
+                        concurrent restarts still apply.
+                      type: boolean
+                    reason:
+                      description: reason explains the restart to later readers.
+                      maxLength: 1024
+                      type: string
+                    requestedAt:
+                      description: |-
+                        requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
+                        that were created later need no restart. Set a later time to ask again.
+
+                        Example: 2026-08-06T08:20:00.000000Z
+                      format: date-time
+                      maxLength: 32
+                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
+                      type: string
+                    requestedBy:
+                      description: requestedBy is the name of the user who asks. The
+                        webhook refuses any other name.
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                  required:
+                  - requestedAt
+                  - requestedBy
+                  type: object
+                maxItems: 10
+                type: array
+                x-kubernetes-list-type: atomic
             type: object
             x-kubernetes-map-type: atomic
         required:

@@ -96,6 +96,9 @@ func (g *Gathering) ForRequest(ctx context.Context, present *v1alpha1.KickReques
 	}
 	g.AskOwners(ctx)
 	g.Facts.RequestGeneration, g.Facts.Manual = present.Generation, present.Spec.Manual
+	if g.Facts.Proceed = present.Spec.Proceed; g.Facts.Proceed != nil {
+		g.Facts.Target = g.Workload.Key.ID().String()
+	}
 	// The caches of GitOps objects are not in step with the cache of workloads.
 	g.trustsCache = !assess.Unsettled(&present.Status, g.Workload.Stamp()) && len(g.Facts.Scope.Providers()) == 0
 	evidence := &g.Facts.Evidence

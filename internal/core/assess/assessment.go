@@ -112,10 +112,10 @@ type Due struct {
 	HoldsUpHelm bool
 	// Health is the state of the workload before the restart.
 	Health Health
-	// Certificate is the certificate that the stale Pods run on, where windows can keep its renewal from them. Renews is true if the
-	// restart would bring a longer one.
-	Certificate *v1alpha1.RunningCertificate
-	Renews      bool
+	// Certificate is the certificate that the stale Pods run on, where a wait can keep its renewal from them. Renews is true if the
+	// restart would bring a longer one. CertificateUnknown is true if only the Pods can tell, which is worth a list once a wait lasts.
+	Certificate                *v1alpha1.RunningCertificate
+	Renews, CertificateUnknown bool
 }
 
 // Of assesses a workload. The status is nil if the workload has no request. A failure older than ttl is judged by its Pods.

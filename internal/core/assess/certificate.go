@@ -11,22 +11,26 @@ import (
 	"github.com/kick-dev/kick/internal/core/observation"
 )
 
-// runningCertificate returns the certificate that the stale Pods run on, where windows can keep its renewal from them. The request's
-// record is as good as the finding that the Pods are stale, so a long wait lists no Pods.
-func runningCertificate(s *subject, verdict freshness.Verdict) (*v1alpha1.RunningCertificate, Need) {
+// withCertificate adds the certificate that the stale Pods run on. The request's record is as good as the finding that the Pods are
+// stale, so a long wait lists no Pods.
+func withCertificate(a Assessment, verdict freshness.Verdict) Assessment {
+	s := a.subject
 	renewed := slices.DeleteFunc(verdict.Stale.Newest(), func(source deps.Source) bool { return len(s.facts.Renewals[source]) == 0 })
 	known, latest := s.status.Certificate, s.status.LatestObservedDependencyChange
 	switch {
-	case len(renewed) == 0 || known == nil && s.facts.Scope.Open(s.now) && len(s.facts.Scope.Providers()) == 0:
-		return nil, NeedNothing
+	case len(renewed) == 0:
+		return a
 	case s.evidence.PodsRead:
 		if found := firstToEnd(s, renewed); known == nil || found == nil || found.Name != known.Name || !found.EndsAt.Equal(&known.EndsAt) {
-			return found, NeedNothing
+			known = found
 		}
+	case known == nil && s.facts.Scope.Open(s.now) && len(s.facts.Scope.Providers()) == 0:
+		a.CertificateUnknown = true
 	case !verdict.Recalled || known == nil || latest == nil || !latest.Time.Equal(s.Changes.Latest()):
-		return nil, NeedPods
+		return s.needs(NeedPods)
 	}
-	return known, NeedNothing
+	a.Certificate, a.Renews = known, renewable(s.facts.Renewals, known)
+	return a
 }
 
 // firstToEnd returns the running certificate that ends first. It prefers one that a restart would replace by a longer one.

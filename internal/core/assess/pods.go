@@ -34,12 +34,15 @@ func rolledOut(s *subject, ending Ending) Assessment {
 
 // unlessFresh is for a rollout that may never complete. The request does not wait for it if the Pods carry all changes already.
 func unlessFresh(s *subject, waiting Situation) Assessment {
-	switch freshness.JudgePods(s.Changes, s.evidence).Outcome {
+	switch verdict := freshness.JudgePods(s.Changes, s.evidence); verdict.Outcome {
 	case freshness.NeedsPods:
 		return s.needs(NeedPods)
 	case freshness.Fresh:
 		return carried(s, s.Changes, NoRestartNeeded)
 	default:
+		if waiting == Paused {
+			return withCertificate(s.is(waiting), verdict)
+		}
 		return s.is(waiting)
 	}
 }
@@ -64,12 +67,7 @@ func callFor(a Assessment, verdict freshness.Verdict) Assessment {
 		}
 		a.HoldsUpHelm = a.Urgent || freshness.Ailing(verdict.Stale, s.evidence, s.now.Add(-stillness))
 	}
-	var need Need
-	if a.Certificate, need = runningCertificate(s, verdict); need != NeedNothing {
-		return s.needs(need)
-	}
-	a.Renews = renewable(s.facts.Renewals, a.Certificate)
-	return a
+	return withCertificate(a, verdict)
 }
 
 const (

@@ -94,6 +94,22 @@ func (p Peer) Why() string {
 type Trial struct {
 	Source deps.Source
 	Peers  []Peer
+	// AtOnce is how many canaries may be unproven at a time, zero for all.
+	AtOnce int
+}
+
+// canaries returns those of the n canaries whose turn has come.
+func (t Trial) canaries(n int) []Peer {
+	chosen, unproven := Choose(t.Peers, n), 0
+	for i, peer := range chosen {
+		if t.AtOnce > 0 && unproven >= t.AtOnce && !peer.tried() {
+			return chosen[:i]
+		}
+		if peer.State != Passed {
+			unproven++
+		}
+	}
+	return chosen
 }
 
 // Lead is a change that a workload tries first.
@@ -121,7 +137,7 @@ func Judge(self ID, trials []Trial, n int) Verdict {
 	var verdict Verdict
 	isSelf := func(p Peer) bool { return p.ID == self }
 	for _, trial := range trials {
-		canaries := Choose(trial.Peers, n)
+		canaries := trial.canaries(n)
 		failed := slices.ContainsFunc(canaries, func(p Peer) bool { return p.State == Failed })
 		if i := slices.IndexFunc(canaries, isSelf); i >= 0 && (!failed || canaries[i].tried()) {
 			lead := Lead{Source: trial.Source, Why: canaries[i].Why(), Places: max(1, untried(canaries))}

@@ -53,6 +53,8 @@ func (c *Consumer) peer(change freshness.Changes, self bool, q Question) Peer {
 	case try != nil:
 		peer.State, peer.TriedAt = c.outcomeOf(try, q), try.at
 	case c.Rollout.Replicas == 0:
+	case !self && c.triesUnrecorded(change, q):
+		peer.State, peer.TriedAt = Trying, stored.TimeOf(c.Stamp)
 	case self && !c.Rollout.OnDelete:
 		peer.State = Due // Its stored status is older than this decision.
 	case c.needs(change) && !c.held(q.Now):
@@ -63,6 +65,14 @@ func (c *Consumer) peer(change freshness.Changes, self bool, q Question) Peer {
 		peer.State = Held
 	}
 	return peer
+}
+
+// triesUnrecorded reports whether only the template shows that the consumer is trying a change for a cluster policy. The editors of a
+// namespace may delete requests, which must not rid them of a failed canary.
+func (c *Consumer) triesUnrecorded(change freshness.Changes, q Question) bool {
+	at := stored.TimeOf(c.Stamp)
+	return q.Scope.ClusterAsksForCanaries() && !c.Rollout.Complete && !c.Rollout.OnDelete &&
+		!at.Before(change.Latest()) && !at.After(q.Now)
 }
 
 func (c *Consumer) stage() stored.Stage {

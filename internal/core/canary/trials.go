@@ -2,6 +2,7 @@ package canary
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -49,14 +50,26 @@ func (p *Peers) Place(q Question) Verdict {
 		shared := p.Of[source]
 		shared.Consumers = slices.DeleteFunc(slices.Clone(shared.Consumers), func(c Consumer) bool { return !c.takesPart() })
 		for _, at := range shared.lackedBy(p.Self, source, q) {
-			trial := Trial{Source: source}
-			for _, consumer := range shared.ableToTry(at) {
-				trial.Peers = append(trial.Peers, consumer.peer(freshness.Changes{source: at}, consumer.ID == p.Self, q))
+			for _, field := range shared.fields(q) {
+				trial := Trial{Source: source, AtOnce: q.Scope.Canaries()}
+				for _, consumer := range field.ableToTry(at) {
+					trial.Peers = append(trial.Peers, consumer.peer(freshness.Changes{source: at}, consumer.ID == p.Self, q))
+				}
+				trials = append(trials, trial)
 			}
-			trials = append(trials, trial)
 		}
 	}
-	return Judge(p.Self, trials, q.Scope.Canaries())
+	return Judge(p.Self, trials, q.Scope.CanariesToPass())
+}
+
+// fields returns the groups of consumers that each need their canaries. A workload that only the namespace has brought in proves
+// nothing to a cluster policy, so the consumers under such a policy form a group of their own.
+func (s Shared) fields(q Question) []Shared {
+	outside := func(c Consumer) bool { return !c.Scope.ClusterAsksForCanaries() }
+	if !q.Scope.ClusterAsksForCanaries() || !slices.ContainsFunc(s.Consumers, outside) {
+		return []Shared{s}
+	}
+	return []Shared{s, {Keys: s.Keys, Consumers: slices.DeleteFunc(slices.Clone(s.Consumers), outside)}}
 }
 
 // lackedBy dates the last change of the source for a workload, and earlier changes of other keys that the workload still lacks. A
@@ -101,5 +114,26 @@ func (s Shared) ableToTry(change time.Time) []Consumer {
 func (q Question) waives(of *v1alpha1.KickRequest) bool {
 	word := of.Spec.Proceed
 	return word != nil && word.Stamp == of.Status.CurrentRollout.ID() &&
-		(!q.Scope.ClusterAsksForCanaries() || word.Override && !q.OverrideUnchecked)
+		!q.Scope.Despite(word.Override && !q.OverrideUnchecked, word.ClusterOverride).ClusterAsksForCanaries()
+}
+
+// Proceeded lists the canaries of a restart's changes that a person has let pass.
+func (p *Peers) Proceeded(q Question) (passages []v1alpha1.CanaryPassage) {
+	if p == nil {
+		return nil
+	}
+	for _, source := range q.Brings.Newest() {
+		for _, c := range p.Of[source].Consumers {
+			if c.ID == p.Self || c.tryOf(freshness.Changes{source: q.Brings[source]}) == nil || !q.waives(c.Request) {
+				continue
+			}
+			word := c.Request.Spec.Proceed
+			passage := v1alpha1.CanaryPassage{Canary: c.String(), RequestedBy: word.RequestedBy, Override: word.Override && !q.OverrideUnchecked}
+			if !slices.Contains(passages, passage) {
+				passages = append(passages, passage)
+			}
+		}
+	}
+	slices.SortFunc(passages, func(a, b v1alpha1.CanaryPassage) int { return strings.Compare(a.Canary, b.Canary) })
+	return passages
 }

@@ -46,3 +46,13 @@ func (i Input) withoutWaived() Input {
 	})
 	return i
 }
+
+// Waived names the policies whose closed windows the restart passes by schedule.expiry, each with its kind.
+func (i Input) Waived() (names []string) {
+	for _, p := range i.Scope.Policies {
+		if from := waivedFrom(p, i.CertificateEndsAt); !from.IsZero() && !i.Now.Before(from) && !p.Schedule.Open(i.Now) {
+			names = append(names, p.Reference())
+		}
+	}
+	return names
+}

@@ -25,6 +25,8 @@ type Input struct {
 	Since time.Time
 	// Manual is true if a person asked for the restart. Override lets the restart bypass windows, GitOps, Helm, budgets and canaries.
 	Manual, Override bool
+	// ClusterOverride extends Override to the cluster policies that need it.
+	ClusterOverride bool
 	// Last is the restart before this one.
 	Last Restart
 	// Writers names the field managers that write the changed sources.
@@ -133,12 +135,30 @@ func Links(input Input) []Link {
 	links := make([]Link, len(chain))
 	for i, link := range chain {
 		block := link.check(input)
-		links[i] = Link{Name: link.name, Overridden: block != nil && link.passable && input.Override}
-		if block != nil && !links[i].Overridden {
+		links[i] = Link{Name: link.name}
+		if block != nil && link.passable && input.Override {
+			block = despiteOverride(link.check, input)
+			links[i].Overridden = block == nil
+		}
+		if block != nil {
 			links[i].Block, block.Overridable = block, link.passable
 		}
 	}
 	return links
+}
+
+// despiteOverride asks a link again, for the policies that the override does not pass.
+func despiteOverride(link check, input Input) *Block {
+	if input.Scope = input.Scope.Despite(true, input.ClusterOverride); !input.Scope.Managed() {
+		return nil
+	}
+	block := link(input)
+	if block != nil {
+		block.Policies = holders(link, input)
+		block.Message += "; the override does not pass this, because overrideRight is Cluster: " +
+			"ask again as a user who may override clusterkickpolicies"
+	}
+	return block
 }
 
 // Evaluate returns nil if the restart may run, and otherwise the first block. Its message also names the later blocks that
@@ -149,6 +169,8 @@ func Evaluate(input Input) *Block {
 	for i, link := range Links(input) {
 		switch block := link.Block; {
 		case block == nil:
+		case first == nil && block.Policies != nil:
+			first = block
 		case first == nil:
 			first, block.Policies = block, holders(chain[i].check, input)
 		case !block.transient:

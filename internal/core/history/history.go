@@ -35,7 +35,11 @@ type Move struct {
 	Stamps bool
 	// Wish is the restart by hand in the spec. Its override is set only if KICK honors it.
 	Wish *v1alpha1.ManualRestart
-	Now  time.Time
+	// Passages are the exceptions by which the stamp passes the gate.
+	Passages Passages
+	// Proceed is a person's word on the current restart, nil for none.
+	Proceed *v1alpha1.CanaryPassage
+	Now     time.Time
 }
 
 // Enter writes the move into the history, the draft and the waits of the status that follows it.
@@ -43,11 +47,12 @@ func (m Move) Enter(after *v1alpha1.KickRequestStatus) {
 	noteWait(after, m.Before, m.Before.OpenSince()) // An older version of KICK may have begun the wait.
 	if made := m.made(); made != nil {
 		after.History = slices.Insert(after.History[:min(len(after.History), maxRecords-1)], 0, *made)
-		after.Waited = nil
+		after.Waited, after.Wishes = nil, slices.DeleteFunc(after.Wishes, servedBy(made))
 		if after.CurrentRollout != nil {
 			after.CurrentRollout.Draft = nil
 		}
 	}
+	m.noteWish(after)
 	if current := after.CurrentRollout; m.Stamps && current.Attempts == 0 { // A stamp that is written again is no new restart.
 		at := m.Now
 		if current.Draft != nil && at.Sub(current.Draft.StartedAt.Time) < redateAfter {
@@ -61,6 +66,7 @@ func (m Move) Enter(after *v1alpha1.KickRequestStatus) {
 	}
 	if len(after.History) > 0 {
 		m.conclude(&after.History[0], after)
+		m.noteProceed(&after.History[0], after)
 	}
 }
 
@@ -95,6 +101,8 @@ func (m Move) describe(status *v1alpha1.KickRequestStatus, at time.Time) *v1alph
 	if status.CurrentRollout.Manual && m.Wish != nil && len(stored.Wish(m.Wish).Without(listed)) == 0 {
 		record.Manual = m.Wish.DeepCopy()
 	}
+	record.AlsoAsked = alsoAsked(status.Wishes, record.Manual)
+	m.Passages.enter(record)
 	return record
 }
 

@@ -3,6 +3,7 @@ package policy
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation/field"
@@ -13,12 +14,30 @@ import (
 func parseCluster(object *v1alpha1.ClusterKickPolicy) (Policy, field.ErrorList) {
 	parsed, faults := parseTerms(v1alpha1.KindClusterPolicy+"/"+object.Name, object.Terms())
 	parsed.Cluster, parsed.OnlyRestrains = true, object.Spec.Discovery == nil
+	if object.Spec.ScheduleOnly && parsed.OnlyRestrains {
+		parsed = parsed.scheduleAlone()
+	}
+	parsed.NeedsClusterOverride = object.Spec.OverrideRight == v1alpha1.OverrideInCluster
 	var more field.ErrorList
 	if parsed.namespaces, more = parseSelector(&object.Spec.NamespaceSelector, field.NewPath("spec", "namespaceSelector")); len(more) > 0 {
 		parsed.SelectorsValid, parsed.namespaces = false, labels.Nothing()
 	}
 	return parsed, append(more, faults...)
 }
+
+// scheduleAlone returns a policy that leaves all but its schedule to the other policies. It lists what stays, so that a new term is
+// neutral here if its zero value is.
+func (p Policy) scheduleAlone() Policy {
+	return Policy{
+		Name: p.Name, Cluster: true, OnlyRestrains: true, ScheduleOnly: true,
+		Suspended: p.Suspended, DryRun: p.DryRun, Schedule: p.Schedule, Expiry: p.Expiry, Guard: p.Guard,
+		IgnoresBudgets: true, IgnoresHelm: true, Provider: v1alpha1.ProviderNone,
+		SelectorsValid: p.SelectorsValid, workloads: p.workloads, dependencies: p.dependencies,
+	}
+}
+
+// freezes reports whether the policy holds all its restarts back at an instant.
+func (p Policy) freezes(at time.Time) bool { return p.Suspended || !p.Schedule.Open(at) }
 
 // SelectsNamespace reports whether a cluster policy applies in a namespace with these labels.
 func (p Policy) SelectsNamespace(namespace labels.Labels) bool {

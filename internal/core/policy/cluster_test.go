@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -65,5 +66,41 @@ func TestAFreezeMakesNoFurtherChangeCount(t *testing.T) {
 	scope := ScopeOf([]Policy{described("freeze"), own}, labels.Set{})
 	if scope.AdmitsSource(labels.Set{}) || !scope.ByKey(labels.Set{"tier": "db"}) {
 		t.Error("the freeze widens what the policy of the namespace covers")
+	}
+}
+
+func TestAPlainFreezeLeavesThePaceToOthers(t *testing.T) {
+	hour := &v1alpha1.Duration{Duration: time.Hour}
+	freeze, _ := Parse(&v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{
+		ScheduleOnly: true, Restart: v1alpha1.Restart{QuietPeriod: hour, MaxQuiet: hour, MinInterval: hour, RolloutDeadline: hour},
+	}})
+	own := described("own")
+	own.IgnoresBudgets, own.IgnoresHelm, own.Trusts, own.RolloutDeadline = true, true, true, time.Minute
+	scope := ScopeOf([]Policy{freeze, own}, labels.Set{})
+	quiet, most := scope.Quiet()
+	if len(scope.Policies) != 2 || quiet+most+scope.MinInterval() != 0 || scope.RolloutDeadline() != time.Minute || scope.RespectsBudgets() ||
+		scope.WaitsForHelm() || !scope.Trusts() {
+		t.Errorf("the freeze restrains more than its schedule: %+v", freeze)
+	}
+}
+
+func TestHowNumbersOfCanariesCombine(t *testing.T) {
+	for _, tc := range []struct {
+		own, cluster   []int
+		atOnce, toPass int
+	}{
+		{[]int{1, 3}, nil, 1, 1},
+		{[]int{1}, []int{3}, 1, 3},
+		{[]int{3}, []int{1}, 1, 3},
+		{[]int{0}, []int{2, 3}, 2, 3},
+		{[]int{2}, []int{0}, 2, 2},
+	} {
+		var scope Scope
+		for i, n := range slices.Concat(tc.own, tc.cluster) {
+			scope.Policies = append(scope.Policies, Policy{Canaries: n, Cluster: i >= len(tc.own)})
+		}
+		if scope.Canaries() != tc.atOnce || scope.CanariesToPass() != tc.toPass {
+			t.Errorf("%+v: %d at once, %d to pass", tc, scope.Canaries(), scope.CanariesToPass())
+		}
 	}
 }

@@ -2,7 +2,7 @@ package policy
 
 import (
 	"cmp"
-	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -11,7 +11,7 @@ import (
 
 // Guards returns the policies that reach a workload before or after a write. Removing a label in the same write therefore does not
 // bypass the guard.
-func Guards(policies []Policy, old, updated labels.Set) []Policy {
+func Guards(policies []Policy, old, updated labels.Set, now time.Time) []Policy {
 	var managing, restraining []Policy
 	for _, p := range policies {
 		stays := p.Reaches(updated, policies)
@@ -26,12 +26,29 @@ func Guards(policies []Policy, old, updated labels.Set) []Policy {
 			managing = append(managing, p)
 		}
 	}
-	// A policy that only restrains can only tighten the guard. A redirected restart waits for it anyway, and a dry run has no restart
-	// to send people to.
+	return tightened(managing, restraining, now)
+}
+
+// tightened adds the policies that only restrain, where their guard is the stricter one.
+func tightened(managing, restraining []Policy, now time.Time) []Policy {
 	deciding, _ := Strictest(managing)
-	return append(managing, slices.DeleteFunc(restraining, func(p Policy) bool {
-		return p.DryRun || deciding.DryRun || deciding.Guard == v1alpha1.GuardRedirect || strictness(p.Guard) <= strictness(deciding.Guard)
-	})...)
+	guards := managing
+	for _, p := range restraining {
+		switch {
+		case p.DryRun, strictness(p.Guard) <= strictness(deciding.Guard):
+		case (p.ScheduleOnly || deciding.DryRun) && !p.freezes(now): // A dry run has no restart to send people to.
+		case deciding.Guard == v1alpha1.GuardRedirect: // A redirected restart waits for the policy anyway.
+			for i := range managing {
+				guards[i].StandsInForFreeze = guards[i].StandsInForFreeze || p.freezes(now)
+			}
+		case deciding.DryRun && p.Guard == v1alpha1.GuardRedirect:
+			p.Guard = v1alpha1.GuardEnforce // A dry run would never make the restart.
+			guards = append(guards, p)
+		default:
+			guards = append(guards, p)
+		}
+	}
+	return guards
 }
 
 // Strictest returns the policy whose guard decides, false if there is none. The highest rank wins, and among equals the strictest

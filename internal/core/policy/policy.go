@@ -19,6 +19,12 @@ type Policy struct {
 	Name string
 	// Cluster is true for a ClusterKickPolicy. OnlyRestrains is true if it manages nothing by itself.
 	Cluster, OnlyRestrains bool
+	// ScheduleOnly is true for a plain freeze, whose guard applies only while it holds restarts back.
+	ScheduleOnly bool
+	// NeedsClusterOverride is true if an override from within a namespace does not pass the policy.
+	NeedsClusterOverride bool
+	// StandsInForFreeze is set by Guards on a Redirect to which a freeze yields. A restart that is not redirected must then be refused.
+	StandsInForFreeze bool
 
 	Suspended bool
 	// DryRun is true for a policy that only says what it would restart.

@@ -84,15 +84,33 @@ func (s Scope) RespectsBudgets() bool { return s.any(func(p Policy) bool { retur
 // WaitsForHelm reports whether any policy has restarts wait for Helm.
 func (s Scope) WaitsForHelm() bool { return s.any(func(p Policy) bool { return !p.IgnoresHelm }) }
 
-// Canaries is the smallest number of canaries that a policy asks for, zero if none asks. A namespace cannot lower the cluster's.
+// Canaries is how many canaries may try a change at once: the smallest number that a policy asks for, zero if none asks.
 func (s Scope) Canaries() (fewest int) {
-	byCluster := s.ClusterAsksForCanaries()
 	for _, policy := range s.Policies {
-		if policy.Canaries > 0 && policy.Cluster == byCluster {
+		if policy.Canaries > 0 {
 			fewest = min(cmp.Or(fewest, policy.Canaries), policy.Canaries)
 		}
 	}
 	return fewest
+}
+
+// CanariesToPass is how many canaries have to pass before the other workloads follow. No policy lowers a cluster policy's number.
+func (s Scope) CanariesToPass() int {
+	most := s.Where(func(p Policy) bool { return !p.Cluster }).Canaries()
+	for _, policy := range s.Policies {
+		if policy.Cluster {
+			most = max(most, policy.Canaries)
+		}
+	}
+	return most
+}
+
+// Despite returns the policies that still hold a restart with an override. Cluster is true for the override of cluster policies.
+func (s Scope) Despite(override, cluster bool) Scope {
+	if !override {
+		return s
+	}
+	return s.Where(func(p Policy) bool { return p.NeedsClusterOverride && !cluster })
 }
 
 // ClusterAsksForCanaries reports whether a cluster policy asks for canaries.

@@ -6,13 +6,12 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
@@ -30,13 +29,10 @@ func (r restart) gateInput() gate.Input {
 	input := gate.Input{
 		Namespace: facts.Namespace, Scope: facts.Scope, Now: r.now,
 		Latest: collected.Latest(), Since: r.since(), Last: r.last(), Writers: r.writers(),
-		Manual: r.Wish != nil, Override: r.override, Stale: len(r.Brings) > 0,
+		Manual: r.Wish != nil, Override: r.override, ClusterOverride: r.override && r.Wish.ClusterOverride, Stale: len(r.Brings) > 0,
 		Missing: facts.Missing, Full: facts.Room.Full, Owners: facts.Owners, Release: facts.Release, Failing: r.HoldsUpHelm,
 	}
-	input.Canaries = facts.Peers.Place(canary.Question{
-		Scope: facts.Scope, Brings: r.Brings, Available: r.Rollout.Available, OverrideUnchecked: r.settings.OverrideUnchecked, Now: r.now,
-		HoldsUpHelm: r.HoldsUpHelm,
-	})
+	input.Canaries = facts.Peers.Place(r.question())
 	if facts.Budgets.PodsRead {
 		input.Budget = disruption.Hold(facts.Budgets.Selecting, r.Rollout, r.Brings.Newest())
 	}
@@ -46,9 +42,30 @@ func (r restart) gateInput() gate.Input {
 	return input
 }
 
+// question is what the restart brings to the trials of its changes.
+func (r restart) question() canary.Question {
+	scope := r.facts.Scope
+	if r.binding.Canaries() > 0 {
+		scope = r.binding
+	}
+	return canary.Question{
+		Scope: scope, Brings: r.Brings, Available: r.Rollout.Available, OverrideUnchecked: r.settings.OverrideUnchecked, Now: r.now,
+		HoldsUpHelm: r.HoldsUpHelm,
+	}
+}
+
+// passages says by which exceptions a restart passes the gate, for its record.
+func (r restart) passages() (passed history.Passages) {
+	if names := r.gateInput().Waived(); len(names) > 0 {
+		passed.Expiry = &v1alpha1.ExpiryPassage{Policies: names, Certificate: *r.Certificate.DeepCopy()}
+	}
+	passed.Proceeded = r.facts.Peers.Proceeded(r.question())
+	return passed
+}
+
 // claim is what the restart counts against. An urgent restart keeps a slot free, but not through a long quiet period.
 func (r restart) claim(recheckAt time.Time) gate.Claim {
-	claim := gate.ClaimOf(r.facts.Namespace, r.facts.Scope, r.facts.Budgets.Selecting, r.override)
+	claim := gate.ClaimOf(r.facts.Namespace, r.facts.Scope, r.facts.Budgets.Selecting, !r.binding.RespectsBudgets())
 	claim.Urgent = r.Urgent && recheckAt.Before(r.now.Add(longestSleep))
 	return claim
 }
@@ -87,19 +104,16 @@ func (r restart) writers() string {
 // hold waits at the gate.
 func (r restart) hold(block *gate.Block, input gate.Input) Step {
 	message := block.Message
-	if block.Overridable && r.Wish != nil && r.Wish.Override {
+	if block.Overridable && r.Wish != nil && r.Wish.Override && !r.override {
 		message += "; spec.manual.override is ignored, because KICK runs without the webhook that checks the right to it"
 	}
-	warning, endangered := r.certificateWarning(block)
-	message += warning
+	if block.ForCertificate {
+		message += r.runsOn() + ", so schedule.expiry lets the restart pass at " + block.OpensAt
+	}
 	step := Step{Status: r.status(block.Phase, block.Reason, message), RecheckAt: block.RecheckAt}
 	step.Status.Gate = &v1alpha1.Gate{
 		Reason: block.Reason, Message: words.Cut(message, maxMessage), RequeueAt: block.OpensAt, EndsAt: block.EndsAt,
 		Policies: block.Policies, Canary: block.Canary, Overridable: block.Overridable,
-	}
-	if endangered && r.Certificate.WarnedAt == nil {
-		step.Status.Certificate = r.Certificate.DeepCopy()
-		step.Status.Certificate.WarnedAt = new(metav1.NewMicroTime(r.now))
 	}
 	if block.Canary != "" {
 		step.Awaited = input.Canaries.Awaited
@@ -107,20 +121,8 @@ func (r restart) hold(block *gate.Block, input gate.Input) Step {
 	if latest := r.now.Add(longestSleep); block.Phase == v1alpha1.PhaseWaitingForGate && step.RecheckAt.After(latest) {
 		step.RecheckAt = latest
 	}
-	return step
-}
-
-// certificateWarning says so if the running certificate ends before closed windows open. It is endangered unless schedule.expiry helps.
-func (r restart) certificateWarning(block *gate.Block) (warning string, endangered bool) {
-	running := r.Certificate
-	closed := block.Reason == v1alpha1.ReasonOutsideSchedule || block.Reason == v1alpha1.ReasonNeverOpens
-	if !r.Renews || !closed || !block.ForCertificate && block.OpensAt != "" && stored.TimeOf(block.OpensAt).Before(running.EndsAt.Time) {
-		return "", false
-	}
-	warning = fmt.Sprintf("; the Pods run on a certificate of %s %s that ends at %s",
-		running.Kind, running.Name, running.EndsAt.UTC().Format(time.RFC3339))
 	if block.ForCertificate {
-		return warning + ", so schedule.expiry lets the restart pass at " + block.OpensAt, false
+		return step
 	}
-	return warning + ", before the schedule opens; set schedule.expiry, or restart with an override", true
+	return r.warnOfCertificate(step)
 }

@@ -208,7 +208,7 @@ func (d decision) awaitResume() Step {
 	step := d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused,
 		"the Deployment is paused; the restart is decided when it is resumed")
 	step.Status.Progress = nil
-	return step
+	return d.warnOfCertificate(step)
 }
 
 func (d decision) awaitReplacement() Step {
@@ -231,7 +231,16 @@ func (d decision) giveUp() Step {
 func (d decision) move(stamps bool) history.Move {
 	wish := d.facts.Manual.DeepCopy()
 	if wish != nil && d.settings.OverrideUnchecked {
-		wish.Override = false
+		wish.Override, wish.ClusterOverride = false, false
 	}
-	return history.Move{Before: d.before, Assessment: d.Assessment, Stamps: stamps, Wish: wish, Now: d.now}
+	move := history.Move{Before: d.before, Assessment: d.Assessment, Stamps: stamps, Wish: wish, Now: d.now}
+	if word, current := d.facts.Proceed, d.before.CurrentRollout; word != nil && current != nil && word.Stamp == current.ID() {
+		move.Proceed = &v1alpha1.CanaryPassage{
+			Canary: d.facts.Target, RequestedBy: word.RequestedBy, Override: word.Override && !d.settings.OverrideUnchecked,
+		}
+	}
+	if stamps {
+		move.Passages = restartOf(d).passages()
+	}
+	return move
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // readPause is the longest pause while a restart waits for a source to be read.
@@ -25,10 +26,13 @@ type restart struct {
 	decision
 	// override is true if the wish passes windows and GitOps. Without the webhook that checks the right, every editor could set it.
 	override bool
+	// binding are the policies whose budgets and canaries hold the restart in spite of that.
+	binding policy.Scope
 }
 
 func restartOf(d decision) restart {
-	return restart{d, d.Wish != nil && d.Wish.Override && !d.settings.OverrideUnchecked}
+	override := d.Wish != nil && d.Wish.Override && !d.settings.OverrideUnchecked
+	return restart{d, override, d.facts.Scope.Despite(override, override && d.Wish.ClusterOverride)}
 }
 
 // try asks the gate and decides a new stamp. It is the only way to a stamp.
@@ -52,11 +56,9 @@ func (r restart) lacking(block *gate.Block) assess.Need {
 		return assess.NeedNothing
 	case len(facts.Unchecked) > 0:
 		return assess.NeedKeys
-	case r.override:
-		return assess.NeedNothing
-	case facts.Scope.RespectsBudgets() && !facts.Budgets.PodsRead && slices.ContainsFunc(facts.Budgets.Selecting, doubtful):
+	case r.binding.RespectsBudgets() && !facts.Budgets.PodsRead && slices.ContainsFunc(facts.Budgets.Selecting, doubtful):
 		return assess.NeedBudgetPods
-	case facts.Scope.Canaries() > 0 && facts.Peers == nil:
+	case r.binding.Canaries() > 0 && facts.Peers == nil:
 		return assess.NeedPeers
 	default:
 		return assess.NeedNothing
@@ -124,7 +126,8 @@ func (r restart) stamp(canary string) Step {
 // retry writes the decided stamp again, so that a repeated step cannot make two revisions. It pauses after a refusal.
 func (r restart) retry() Step {
 	if denial := r.facts.Denied; denial.Stamp == r.Restart.Stamp && r.now.Before(denial.Until) {
-		return Step{Status: r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, denial.Message), RecheckAt: denial.Until}
+		status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, denial.Message)
+		return r.warnOfCertificate(Step{Status: status, RecheckAt: denial.Until})
 	}
 	status := *r.before.DeepCopy()
 	status.Progress, status.Certificate = r.Progress.Record.DeepCopy(), r.Certificate.DeepCopy()

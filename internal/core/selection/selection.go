@@ -39,6 +39,19 @@ func (f Finding) Matches() bool {
 	return f.Reason == v1alpha1.ReasonMatched || f.Reason == v1alpha1.ReasonPodLabelsOnly
 }
 
+// Discreet returns the finding without the names and labels of objects, for readers who may have no right to those.
+func (f Finding) Discreet() Finding {
+	path, _, _ := strings.Cut(f.Message, ": ")
+	const ask = "; kubectl kick preview -f says more"
+	switch f.Reason {
+	case v1alpha1.ReasonNothingSelected:
+		f.Message = path + ": selects nothing" + ask
+	case v1alpha1.ReasonPodLabelsOnly:
+		f.Message = path + ": misses workloads whose Pods it matches, because only a workload's own metadata.labels count" + ask
+	}
+	return f
+}
+
 // OfWorkloads judges a workload selector by the workloads that it could select.
 func OfWorkloads(written *metav1.LabelSelector, candidates []Candidate) Finding {
 	const path = "spec.discovery.workloadSelector: "

@@ -54,6 +54,9 @@ func checkPolicies(ctx context.Context, e *examination) {
 			inForce[of.PolicyKind()]++
 			checkOversights(e, nameOf(of), of.State().Conditions)
 			reportClusterHold(e, of)
+			if cluster, is := of.(*v1alpha1.ClusterKickPolicy); is && !cluster.Spec.DryRun {
+				reportWaysAround(e, cluster)
+			}
 		}
 	}
 	if len(outside) > 0 {
@@ -77,6 +80,23 @@ func reportClusterHold(e *examination, of v1alpha1.Policy) {
 		e.ok("%s is suspended, so the restarts under it wait", nameOf(of))
 	case freeze != "" && !parsed.DryRun:
 		e.ok("%s is %s", nameOf(of), freeze)
+	}
+}
+
+// reportWaysAround says how a namespace can get past a cluster policy. An override that the writer has chosen is no warning.
+func reportWaysAround(e *examination, of *v1alpha1.ClusterKickPolicy) {
+	spec := &of.Spec
+	windows := len(spec.Schedule.Windows) > 0
+	if spec.Discovery == nil && (windows || spec.Suspend) {
+		e.ok("%s has no discovery, so it reaches only workloads that another policy selects", nameOf(of))
+	}
+	const passes = "%s yields to an override that a RoleBinding can give, also by a wildcard or by cluster-admin"
+	switch {
+	case spec.OverrideRight == v1alpha1.OverrideInCluster:
+	case spec.OverrideRight == v1alpha1.OverrideInNamespace:
+		e.ok(passes, nameOf(of))
+	case windows || spec.Restart.Canary > 0 || cmp.Or(spec.GitOps.Provider, v1alpha1.ProviderNone) != v1alpha1.ProviderNone:
+		e.found(Warning, "set spec.overrideRight to Cluster, or to Namespace if that is meant", passes, nameOf(of))
 	}
 }
 

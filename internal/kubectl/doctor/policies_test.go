@@ -2,6 +2,7 @@ package doctor_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -30,6 +31,24 @@ func TestTheDoctorSaysWhatAClusterPolicyHolds(t *testing.T) {
 		said := slices.ContainsFunc(findings, func(f doctor.Finding) bool { return f.Detail == "ClusterKickPolicy/ice "+want })
 		if !said || doctor.HasProblem(findings) {
 			t.Errorf("want no problem and %q, got %+v", want, findings)
+		}
+	}
+}
+
+func TestTheDoctorSaysHowANamespacePassesAFreeze(t *testing.T) {
+	for right, want := range map[v1alpha1.OverrideRight]doctor.Status{"": doctor.Warning, "Namespace": doctor.OK, "Cluster": ""} {
+		h, freeze := healthy(t), named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
+		freeze.Spec.OverrideRight, freeze.Spec.Schedule.Windows = right, []v1alpha1.Window{{Kind: v1alpha1.WindowDeny, Until: "2099-01-04"}}
+		h.objects = append(h.objects, freeze)
+		findings := doctor.Examine(t.Context(), h.input(t))
+		said := func(text string) doctor.Status {
+			if i := slices.IndexFunc(findings, func(f doctor.Finding) bool { return strings.Contains(f.Detail, text) }); i >= 0 {
+				return findings[i].Status
+			}
+			return ""
+		}
+		if said("that a RoleBinding can give") != want || said("reaches only workloads that another policy selects") != doctor.OK {
+			t.Errorf("overrideRight %q: %+v", right, findings)
 		}
 	}
 }

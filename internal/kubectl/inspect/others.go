@@ -32,7 +32,8 @@ func (r *factReader) askOthers(ctx context.Context, g *facts.Gathering) error {
 		}
 	}
 	overrides := r.request != nil && stored.WishWaits(r.request) && r.request.Spec.Manual.Override && !r.installed.WithoutWebhooks()
-	claim := gate.ClaimOf(r.target.Key.Namespace, g.Facts.Scope, g.Facts.Budgets.Selecting, overrides)
+	binding := g.Facts.Scope.Despite(overrides, overrides && r.request.Spec.Manual.ClusterOverride)
+	claim := gate.ClaimOf(r.target.Key.Namespace, g.Facts.Scope, g.Facts.Budgets.Selecting, !binding.RespectsBudgets())
 	g.Facts.Room = assess.Room{Asked: true, Full: usage.Full(claim, r.installed.MaxConcurrent())}
 	if g.Facts.Scope.Canaries() == 0 {
 		return nil

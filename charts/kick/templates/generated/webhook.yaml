@@ -202,8 +202,12 @@ webhooks:
   matchConditions:
   - expression: request.userInfo.username != "system:serviceaccount:{{ include "kick.namespace" . }}:{{ include "kick.serviceAccountName" . }}"
     name: not-by-kick
-  - expression: request.operation == "CREATE" || object.?spec != oldObject.?spec
-    name: spec-written
+  - expression: request.operation == "CREATE" || object.?spec != oldObject.?spec ||
+      object.?metadata.?ownerReferences != oldObject.?metadata.?ownerReferences && !authorizer.group("kick.dev").resource("kickrequests").namespace(request.namespace).name(request.name).check("delete").allowed()
+      || (object.?metadata.?labels != oldObject.?metadata.?labels || object.?metadata.?annotations
+      != oldObject.?metadata.?annotations || object.?metadata.?finalizers != oldObject.?metadata.?finalizers)
+      && !authorizer.group("kick.dev").resource("kickrequests").namespace(request.namespace).name(request.name).check("update").allowed()
+    name: spec-or-metadata-written
   matchPolicy: Equivalent
   name: kickrequest.kick.dev
   rules:

@@ -1,0 +1,85 @@
+package request
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+const (
+	// certificateNotice is how long before the end of a running certificate KICK warns of a wait whose end nobody knows.
+	certificateNotice = 7 * 24 * time.Hour
+	// briefWait is how long a wait that usually ends by itself may last without that warning.
+	briefWait = 5 * time.Minute
+)
+
+// warnOfCertificate adds a warning to a waiting step if the running certificate may end before the restart brings its renewal.
+func (d decision) warnOfCertificate(step Step) Step {
+	status := &step.Status
+	if !d.Renews && !d.CertificateUnknown {
+		return step
+	}
+	from := d.lastingFrom(status)
+	switch {
+	case d.now.Before(from):
+		step.RecheckAt = instant.Earliest(step.RecheckAt, from)
+		return step
+	case d.CertificateUnknown:
+		return Step{Need: assess.NeedPods}
+	}
+	status.Certificate = d.Certificate.DeepCopy()
+	from, danger := d.danger(cmp.Or(status.Gate, &v1alpha1.Gate{}))
+	if danger == "" || d.now.Before(from) {
+		step.RecheckAt = instant.Earliest(step.RecheckAt, from)
+		return step
+	}
+	status.Certificate.WarnedAt = cmp.Or(status.Certificate.WarnedAt, new(metav1.NewMicroTime(d.now)))
+	ready, warning := status.Ready(), d.runsOn()+danger
+	message := words.Cut(ready.Message, maxMessage-len(warning)) + warning
+	if d.setState(status, status.Phase, ready.Reason, message); status.Gate != nil {
+		status.Gate.Message = message
+	}
+	return step
+}
+
+// lastingFrom is when a wait is long enough to worry about, zero for at once.
+func (d decision) lastingFrom(status *v1alpha1.KickRequestStatus) time.Time {
+	switch stage, reason := stored.StageOf(status), status.Ready().Reason; {
+	case stage == stored.Collecting, stage == stored.Queued, stage == stored.Following, stage == stored.AwaitingRollout,
+		reason == v1alpha1.ReasonSyncInProgress, reason == v1alpha1.ReasonMinInterval:
+		return cmp.Or(d.OpenSince, d.now).Add(briefWait)
+	default:
+		return time.Time{}
+	}
+}
+
+// danger says how a wait endangers the running certificate, and from when on. It is empty if the wait ends in time.
+func (d decision) danger(gate *v1alpha1.Gate) (from time.Time, danger string) {
+	const held = ", and its renewal waits for this restart"
+	endsAt, opensAt := d.Certificate.EndsAt.Time, stored.TimeOf(cmp.Or(gate.RequeueAt, gate.EndsAt))
+	switch {
+	case !opensAt.IsZero() && opensAt.Before(endsAt):
+		return time.Time{}, ""
+	case gate.Reason == v1alpha1.ReasonOutsideSchedule, gate.Reason == v1alpha1.ReasonNeverOpens:
+		return time.Time{}, ", before the schedule opens; set schedule.expiry, or restart with an override"
+	case !opensAt.IsZero():
+		return time.Time{}, held
+	default:
+		return endsAt.Add(-certificateNotice), held
+	}
+}
+
+// runsOn continues a message with the running certificate.
+func (d decision) runsOn() string {
+	running := d.Certificate
+	return fmt.Sprintf("; the Pods run on a certificate of %s %s that ends at %s",
+		running.Kind, running.Name, running.EndsAt.UTC().Format(time.RFC3339))
+}

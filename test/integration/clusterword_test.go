@@ -1,0 +1,123 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+func merging(text string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(text)) }
+
+// lastRestart waits for the newest record of a workload's history.
+func lastRestart(ctx context.Context, w client.Object) v1alpha1.RestartRecord {
+	GinkgoHelper()
+	Eventually(func() []v1alpha1.RestartRecord { return existingRequest(ctx, w).Status.History }).WithContext(ctx).ShouldNot(BeEmpty())
+	return existingRequest(ctx, w).Status.History[0]
+}
+
+var _ = Describe("The word of the cluster", func() {
+	It("holds against a dry run and against every right within a namespace, and the history names all who asked", func(ctx SpecContext) {
+		namespace := staged(ctx, newNamespace(ctx), "word")
+		w := deployment(namespace, "web", envFromSecret("db"))
+		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.DryRun = true }, secret(namespace, "db", "1"), w)
+		Expect(k8s.Create(ctx, overAll("word", func(p *v1alpha1.ClusterKickPolicySpec) { p.ScheduleOnly, p.Restart.Canary = true, 1 }))).To(
+			MatchError(ContainSubstring("move them to another policy")))
+		imposed(ctx, overAll("word", func(p *v1alpha1.ClusterKickPolicySpec) {
+			frozen(p)
+			p.ScheduleOnly, p.OverrideRight = true, v1alpha1.OverrideInCluster
+		}))
+		owner, ci := member(ctx, namespace, "olga", "cluster-admin"), member(ctx, namespace, "ci", "kick-restart")
+		olga := clientOf(bed.As("olga"))
+		Expect(olga.Patch(ctx, copyOf(w), restartPatch("now"))).To(MatchError(ContainSubstring("ClusterKickPolicy")))
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.DryRun = false })
+		restart := func(more ...string) string {
+			return shows(ctx, append([]string{"restart", "deployment/web", "-n", namespace}, more...)...)
+		}
+		restart(append(ci, "--reason", "new licence")...)
+		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
+		Expect(restart(append(owner, "--override")...)).To(ContainSubstring("the override does not pass this"))
+		Expect(olga.Patch(ctx, existingRequest(ctx, w), merging(`{"spec":{"manual":{"clusterOverride":true}}}`))).To(
+			MatchError(ContainSubstring("only a ClusterRoleBinding gives it")))
+
+		By("the restart role writes no metadata")
+		for _, metadata := range []string{
+			`"ownerReferences":[{"apiVersion":"v1","kind":"ConfigMap","name":"gone","uid":"gone"}]`,
+			`"finalizers":["example.com/keep"]`, `"labels":{"a":"b"}`, `"annotations":{"notification.kick.dev/chat":"{}"}`,
+		} {
+			Expect(clientOf(bed.As("ci")).Patch(ctx, existingRequest(ctx, w), merging(`{"metadata":{`+metadata+`}}`))).To(
+				MatchError(ContainSubstring("write only spec.manual")))
+		}
+
+		By("the cluster's administrator passes")
+		restarted(ctx, 0, w)
+		restart("--override")
+		restarted(ctx, 1, w)
+		Expect(lastRestart(ctx, w).AlsoAsked).To(HaveExactElements(
+			And(HaveField("RequestedBy", "ci"), HaveField("Reason", "new licence")), HaveField("RequestedBy", "olga")))
+		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace)).To(ContainSubstring("also asked for by ci"))
+	}, NodeTimeout(patience*3))
+
+	It("holds behind a failed canary, and the history says who went on", func(ctx SpecContext) {
+		namespace := staged(ctx, newNamespace(ctx), "trial")
+		source, router := secret(namespace, "db", "1"), deployment(namespace, "router", unready, envFromSecret("db"))
+		follower := statefulSet(namespace, "a", envFromSecret("db"))
+		governed(ctx, asIs, source, router, follower)
+		imposed(ctx, overAll("trial", func(p *v1alpha1.ClusterKickPolicySpec) {
+			p.Restart.Canary, p.OverrideRight = 1, v1alpha1.OverrideInCluster
+		}))
+		change(ctx, router, func(d *appsv1.Deployment) { d.Spec.ProgressDeadlineSeconds = new(int32(2)) })
+		rewrite(ctx, source, "bad")
+		blocked(ctx, v1alpha1.ReasonCanaryFailed, follower)
+		proceed := []string{"proceed", "-n", namespace, "deployment/router", "--override"}
+		_, refusal, _ := kick(ctx, append(member(ctx, namespace, "olga", "cluster-admin"), proceed...)...)
+		Expect(refusal).To(ContainSubstring("only a ClusterRoleBinding gives"))
+		shows(ctx, proceed...)
+		for _, w := range []client.Object{follower, router} {
+			Eventually(func() []v1alpha1.CanaryPassage { return lastRestart(ctx, w).Proceeded }).WithContext(ctx).Should(
+				ConsistOf(And(HaveField("Canary", "deployment/router"), HaveField("Override", true), HaveField("RequestedBy", Not(BeEmpty())))))
+		}
+	}, NodeTimeout(patience*3))
+
+	It("shows nobody's labels or names in a status that all may read", func(ctx SpecContext) {
+		namespace := staged(ctx, newNamespace(ctx), "discreet")
+		w := deployment(namespace, "merger", envFromSecret("db"))
+		w.Labels = map[string]string{"project": "merger"}
+		governed(ctx, asIs, secret(namespace, "db", "1"), w)
+		missing := overAll("discreet", func(p *v1alpha1.ClusterKickPolicySpec) {
+			managing(p)
+			p.Discovery.WorkloadSelector.MatchLabels = map[string]string{"project": "other"}
+		})
+		Expect(shows(ctx, "preview", "-f", manifest(missing))).To(ContainSubstring("project=merger"))
+		Expect(json.Marshal(imposed(ctx, missing).Status)).To(And(ContainSubstring("NothingSelected"), Not(ContainSubstring("merger"))))
+		overlapping := overAll("discreet", managing)
+		overlapping.Name = "overlapping"
+		Expect(json.Marshal(imposed(ctx, overlapping).Status)).To(And(ContainSubstring("KickPolicies (1)"), Not(ContainSubstring("everything"))))
+	}, NodeTimeout(patience*2))
+})
+
+var _ = Describe("A certificate that ends while its renewal waits", func() {
+	DescribeTable("is announced", func(ctx SpecContext, hold func(*v1alpha1.KickPolicySpec), paused bool) {
+		namespace, ca := newNamespace(ctx), newAuthority()
+		source, gateway := secret(namespace, "tls", "1"), deployment(namespace, "gateway", secretVolume("tls"))
+		source.Data[corev1.TLSCertKey] = ca.issue(namespace, 24*time.Hour).certificate
+		governed(ctx, hold, source, gateway)
+		change(ctx, gateway, func(d *appsv1.Deployment) { d.Spec.Paused = paused })
+		change(ctx, source, func(s *corev1.Secret) { s.Data[corev1.TLSCertKey] = ca.issue(namespace, 99*time.Hour).certificate })
+		Eventually(func() []string { return eventsOn(ctx, namespace, "CertificateEndsFirst") }).WithContext(ctx).Should(
+			ConsistOf(ContainSubstring("certificate of Secret tls that ends at")))
+	},
+		Entry("under a suspended policy", func(p *v1alpha1.KickPolicySpec) { p.Suspend = true }, false, NodeTimeout(patience)),
+		Entry("for a paused Deployment", asIs, true, NodeTimeout(patience)),
+	)
+})

@@ -1,0 +1,84 @@
+package webhooks
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/webhooks/registration"
+)
+
+// validateMetadata keeps users who may only ask for restarts to the spec. Owners and labels can have a request deleted, finalizers keep
+// it for ever, and annotations say which messages and redirected restarts are done.
+func (v *kickRequestValidator) validateMetadata(ctx context.Context, old, judged *v1alpha1.KickRequest) (field.ErrorList, error) {
+	request, err := admission.RequestFromContext(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("find out who writes: %w", err)
+	}
+	writer := request.UserInfo
+	if v.account != "" && writer.Username == v.account {
+		return nil, nil
+	}
+	var faults field.ErrorList
+	for _, part := range []struct {
+		name, verb string
+		harmless   bool
+	}{
+		{"ownerReferences", "delete", ownersHarmless(old, judged)},
+		{"finalizers", "update", slices.Equal(old.Finalizers, judged.Finalizers)},
+		{"labels", "update", labelsHarmless(old.Labels, judged.Labels)},
+		{"annotations", "update", annotationsHarmless(old.Annotations, judged.Annotations, ptr.Deref(request.DryRun, false))},
+	} {
+		if part.harmless {
+			continue
+		}
+		switch may, err := v.may(ctx, writer, part.verb, judged); {
+		case err != nil:
+			return nil, err
+		case !may:
+			faults = append(faults, field.Forbidden(field.NewPath("metadata", part.name), fmt.Sprintf(
+				"user %q has no right to %s kickrequests.%s in this namespace; to ask for a restart, write only spec.manual",
+				writer.Username, part.verb, v1alpha1.GroupVersion.Group)))
+		}
+	}
+	return faults, nil
+}
+
+// ownersHarmless also accepts the one owner that KICK itself gives a request.
+func ownersHarmless(old, judged *v1alpha1.KickRequest) bool {
+	target := judged.Spec.TargetRef
+	own := []metav1.OwnerReference{{APIVersion: target.APIVersion, Kind: string(target.Kind), Name: target.Name, UID: target.UID}}
+	return equality.Semantic.DeepEqual(old.OwnerReferences, judged.OwnerReferences) || equality.Semantic.DeepEqual(own, judged.OwnerReferences)
+}
+
+// labelsHarmless also accepts the label that keeps a request out of backups.
+func labelsHarmless(old, updated map[string]string) bool {
+	const excluded = "velero.io/exclude-from-backup"
+	return maps.Equal(old, updated) || updated[excluded] == "true" && equalBut(old, updated, excluded)
+}
+
+// annotationsHarmless also accepts what kubectl apply writes, and the question of kubectl kick wait.
+func annotationsHarmless(old, updated map[string]string, dryRun bool) bool {
+	if dryRun {
+		return equalBut(old, updated, corev1.LastAppliedConfigAnnotation, registration.SourcesAnnotation)
+	}
+	return equalBut(old, updated, corev1.LastAppliedConfigAnnotation)
+}
+
+func equalBut(a, b map[string]string, keys ...string) bool {
+	a, b = maps.Clone(a), maps.Clone(b)
+	for _, key := range keys {
+		delete(a, key)
+		delete(b, key)
+	}
+	return maps.Equal(a, b)
+}
