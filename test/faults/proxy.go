@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"bytes"
 	"context"
 	"encoding/pem"
 	"fmt"
@@ -203,10 +204,13 @@ func (p *Proxy) due(call Call) *Plan {
 
 // ServeHTTP implements http.Handler.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, request *http.Request) {
-	if p.await(request.Context()) != nil {
+	// The server notices that a client has given up only after the body has been read.
+	body, err := io.ReadAll(request.Body)
+	if err != nil || p.await(request.Context()) != nil {
 		reset(w)
 		return
 	}
+	request.Body = io.NopCloser(bytes.NewReader(body))
 	call := callOf(request)
 	plan := p.due(call)
 	if plan == nil {
