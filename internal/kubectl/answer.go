@@ -95,6 +95,6 @@ func overrideHint(installed *installation.Manager) string {
 	if installed != nil {
 		role = "the role " + installed.Deployment.Name + "-override"
 	}
-	return "--override passes closed windows, GitOps checks, budgets and canaries, and takes " + role +
+	return "--override passes closed windows, GitOps checks, Helm, budgets and canaries, and takes " + role +
 		". --withdraw takes a restart back."
 }
