@@ -50,12 +50,13 @@ func atOverruled(a advised) []string {
 			continue
 		}
 		if a.parsed.IgnoresBudgets && !other.IgnoresBudgets {
-			advice = append(advice, fmt.Sprintf("spec.restart.disruptionBudgets: Ignore has no effect, because %s respects budgets", other.Title()))
+			advice = append(advice, "spec.restart.disruptionBudgets: Ignore has no effect, because "+other.Title()+" respects budgets")
 		}
 		own := a.selected[slices.IndexFunc(a.selected, shares)].Labels
 		deciding, _ := policy.Strictest(policy.Guards([]policy.Policy{a.parsed, other}, own, own, a.now))
 		if deciding.Cluster && deciding.Guard != a.parsed.Guard && !a.parsed.DryRun && !a.parsed.Suspended {
-			advice = append(advice, fmt.Sprintf("spec.guard: %s has no effect, because %s has %s", a.parsed.Guard, other.Title(), other.Guard))
+			advice = append(advice,
+				fmt.Sprintf("spec.guard: %s has no effect, because %s has %s", a.parsed.Guard, other.Title(), other.Guard))
 		}
 	}
 	slices.Sort(advice)

@@ -57,7 +57,8 @@ func (v *kickRequestValidator) validateMetadata(ctx context.Context, old, judged
 func ownersHarmless(old, judged *v1alpha1.KickRequest) bool {
 	target := judged.Spec.TargetRef
 	own := []metav1.OwnerReference{{APIVersion: target.APIVersion, Kind: string(target.Kind), Name: target.Name, UID: target.UID}}
-	return equality.Semantic.DeepEqual(old.OwnerReferences, judged.OwnerReferences) || equality.Semantic.DeepEqual(own, judged.OwnerReferences)
+	owners := judged.OwnerReferences
+	return equality.Semantic.DeepEqual(old.OwnerReferences, owners) || equality.Semantic.DeepEqual(own, owners)
 }
 
 // labelsHarmless also accepts the label that keeps a request out of backups.

@@ -106,7 +106,8 @@ const watchedOnly = `  {{- with include "kick.watchedOnly" . }}{{ nindent 4 . }}
 
 // namespaces writes which namespaces a webhook is called for, beside the values.
 func namespaces(kind, name string, selector *metav1.LabelSelector) (string, error) {
-	more := watchedOnly + fmt.Sprintf(`  {{- with include "kick.enforcedTerms" (list . %q %q) }}{{ nindent 4 . }}{{ end }}`+"\n", kind, name)
+	enforced := fmt.Sprintf(`  {{- with include "kick.enforcedTerms" (list . %q %q) }}{{ nindent 4 . }}{{ end }}`, kind, name)
+	more := watchedOnly + enforced + "\n"
 	if selector == nil {
 		return "{{- if .Values.watchNamespaces }}\nnamespaceSelector:\n  matchExpressions:\n" + more + "{{- end }}\n", nil
 	}

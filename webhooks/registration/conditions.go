@@ -96,13 +96,14 @@ func requestWritten() admissionregistrationv1.MatchCondition {
 		return fmt.Sprintf("object.?metadata.?%[1]s != oldObject.?metadata.?%[1]s", field)
 	}
 	mayNot := func(verb string) string {
-		return fmt.Sprintf(`!authorizer.group(%q).resource("kickrequests").namespace(request.namespace).name(request.name).check(%q).allowed()`,
-			v1alpha1.GroupVersion.Group, verb)
+		requests := fmt.Sprintf(`authorizer.group(%q).resource("kickrequests")`, v1alpha1.GroupVersion.Group)
+		return fmt.Sprintf(`!%s.namespace(request.namespace).name(request.name).check(%q).allowed()`, requests, verb)
 	}
 	return admissionregistrationv1.MatchCondition{
 		Name: "spec-or-metadata-written",
 		Expression: fmt.Sprintf("%s || %s && %s || (%s || %s || %s) && %s", specWritten().Expression,
-			changed("ownerReferences"), mayNot("delete"), changed("labels"), changed("annotations"), changed("finalizers"), mayNot("update")),
+			changed("ownerReferences"), mayNot("delete"),
+			changed("labels"), changed("annotations"), changed("finalizers"), mayNot("update")),
 	}
 }
 

@@ -247,7 +247,8 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 // supplyKeys looks for required keys in the sources whose keys the ledger does not list.
 func (g *Gathering) supplyKeys(ctx context.Context) error {
 	for _, reference := range g.Facts.Unchecked {
-		lacks, err := g.Scopes.Sources.Lacks(ctx, source.Key{Namespace: g.Facts.Namespace, Source: reference.Source}, reference.RequiredKeys)
+		key := source.Key{Namespace: g.Facts.Namespace, Source: reference.Source}
+		lacks, err := g.Scopes.Sources.Lacks(ctx, key, reference.RequiredKeys)
 		if err != nil {
 			return err
 		}

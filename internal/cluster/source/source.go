@@ -151,7 +151,7 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 // Lacks returns the first of the keys that a source does not have, empty for none. It reads the source from the API server.
 func (r *Reader) Lacks(ctx context.Context, key Key, names []string) (string, error) {
 	object := kinds[key.Kind].object()
-	if err := r.Live.Get(ctx, key.objectKey(), object); client.IgnoreNotFound(err) != nil {
+	if err := client.IgnoreNotFound(r.Live.Get(ctx, key.objectKey(), object)); err != nil {
 		return "", fmt.Errorf("read %s: %w", key, err)
 	}
 	content := kinds[key.Kind].content(object)

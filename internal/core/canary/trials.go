@@ -128,7 +128,8 @@ func (p *Peers) Proceeded(q Question) (passages []v1alpha1.CanaryPassage) {
 				continue
 			}
 			word := c.Request.Spec.Proceed
-			passage := v1alpha1.CanaryPassage{Canary: c.String(), RequestedBy: word.RequestedBy, Override: word.Override && !q.OverrideUnchecked}
+			override := word.Override && !q.OverrideUnchecked
+			passage := v1alpha1.CanaryPassage{Canary: c.String(), RequestedBy: word.RequestedBy, Override: override}
 			if !slices.Contains(passages, passage) {
 				passages = append(passages, passage)
 			}

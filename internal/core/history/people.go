@@ -40,7 +40,8 @@ func (m Move) noteWish(after *v1alpha1.KickRequestStatus) {
 		others := slices.DeleteFunc(after.Wishes, func(w v1alpha1.ManualRestart) bool {
 			return w.RequestedBy == wish.RequestedBy && (w.Reason == wish.Reason || w.RequestedAt.Equal(&wish.RequestedAt))
 		})
-		after.Wishes = append(others[max(0, len(others)-maxWishes+1):], wish)
+		others = append(others, wish)
+		after.Wishes = others[max(0, len(others)-maxWishes):]
 	}
 }
 
