@@ -49,9 +49,7 @@ func atOverruled(a advised) []string {
 		if !other.Cluster || other.DryRun || other.ScheduleOnly || !slices.ContainsFunc(a.selected, shares) {
 			continue
 		}
-		if a.parsed.IgnoresBudgets && !other.IgnoresBudgets {
-			advice = append(advice, "spec.restart.disruptionBudgets: Ignore has no effect, because "+other.Title()+" respects budgets")
-		}
+		advice = append(advice, voidedTerms(a.parsed, other)...)
 		own := a.selected[slices.IndexFunc(a.selected, shares)].Labels
 		deciding, _ := policy.Strictest(policy.Guards([]policy.Policy{a.parsed, other}, own, own, a.now))
 		if deciding.Cluster && deciding.Guard != a.parsed.Guard && !a.parsed.DryRun && !a.parsed.Suspended {
@@ -60,5 +58,22 @@ func atOverruled(a advised) []string {
 		}
 	}
 	slices.Sort(advice)
+	return advice
+}
+
+// voidedTerms names the terms that need the consent of every policy, and lack that of the other one.
+func voidedTerms(own, other policy.Policy) (advice []string) {
+	for _, term := range []struct {
+		voided          bool
+		written, reason string
+	}{
+		{own.IgnoresBudgets && !other.IgnoresBudgets, "spec.restart.disruptionBudgets: Ignore", "respects budgets"},
+		{own.IgnoresHelm && !other.IgnoresHelm, "spec.restart.helm: Ignore", "waits for Helm"},
+		{own.Trusts && !other.Trusts && !other.OnlyRestrains, "spec.adoption: Trust", "has Restart"},
+	} {
+		if term.voided {
+			advice = append(advice, fmt.Sprintf("%s has no effect, because %s %s", term.written, other.Title(), term.reason))
+		}
+	}
 	return advice
 }

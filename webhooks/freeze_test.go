@@ -41,7 +41,8 @@ func TestNoPolicyOfTheNamespaceLetsAStampPastAFreeze(t *testing.T) {
 
 func TestBothWritersLearnWhatAFreezeRestrains(t *testing.T) {
 	own := &v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{
-		Guard: v1alpha1.GuardWarn, Restart: v1alpha1.Restart{DisruptionBudgets: v1alpha1.BudgetsIgnore},
+		Guard: v1alpha1.GuardWarn, Restart: v1alpha1.Restart{DisruptionBudgets: v1alpha1.BudgetsIgnore, Helm: v1alpha1.HelmIgnore},
+		Adoption: v1alpha1.AdoptionTrust,
 	}}
 	for _, plain := range []bool{false, true} {
 		freeze, parsed := freezeUntil("2999", plain)
@@ -52,6 +53,8 @@ func TestBothWritersLearnWhatAFreezeRestrains(t *testing.T) {
 			"guard: Enforce, disruptionBudgets: Respect apply at all times":          !plain,
 			"spec.guard: Warn has no effect, because ClusterKickPolicy ice":          !plain,
 			"disruptionBudgets: Ignore has no effect, because ClusterKickPolicy ice": !plain,
+			"helm: Ignore has no effect, because ClusterKickPolicy ice":              !plain,
+			"adoption: Trust has no effect":                                          false,
 		} {
 			if strings.Contains(told, text) != want {
 				t.Errorf("scheduleOnly %v: want %q to be told: %v\n%s", plain, text, want, told)
