@@ -94,7 +94,8 @@ func TestKillAtEachWriteOfAFailingCanary(t *testing.T) {
 	})
 }
 
-// The only Pod of web is down and stays down. It may restart, since it has nothing to lose. Its neighbour under the budget may not.
+// The only Pod of web is down and stays down. It may restart, since it has nothing to lose. Its neighbour under the budget may not,
+// because its rollout takes a ready Pod.
 func TestKillAtEachWriteUnderABudgetWithoutRoom(t *testing.T) {
 	runMatrix(t, scenario{
 		killsAtWrites: true, workloads: []string{"web"}, trigger: changeSource,
@@ -102,11 +103,12 @@ func TestKillAtEachWriteUnderABudgetWithoutRoom(t *testing.T) {
 			if round > 1 {
 				return nil
 			}
-			web := failing(namespace)
+			web, other := failing(namespace), deployment(namespace, "other", "db")
+			other.Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType
 			budget := &policyv1.PodDisruptionBudget{ObjectMeta: named(namespace, "all"), Spec: policyv1.PodDisruptionBudgetSpec{
 				Selector: &metav1.LabelSelector{}, MaxUnavailable: new(intstr.FromInt32(1)),
 			}}
-			err := adoptAll(ctx, everything(namespace), web, deployment(namespace, "other", "db"))
+			err := adoptAll(ctx, everything(namespace), web, other)
 			return errors.Join(err, markUnready(ctx, web, `"true"`), create(ctx, budget), poll.Until(ctx, patience, func() error {
 				if err := k8s.Get(ctx, client.ObjectKeyFromObject(budget), budget); err != nil || budget.Status.CurrentHealthy != 1 {
 					return errors.Join(err, errors.New("the budget does not miss a Pod"))
