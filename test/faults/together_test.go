@@ -173,9 +173,10 @@ func TestKillAtEachWriteOfACertificateThatEndsFirst(t *testing.T) {
 }
 
 func TestWithoutTheRightToBudgetsKICKSaysSoAndRestarts(t *testing.T) {
-	rights := rightsIn(t, kickUser, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}})
-	giveBack := rights[slices.IndexFunc(rights, func(r right) bool { return r.verb == "watch" && r.resource == "poddisruptionbudgets" })].take(t)
-	defer giveBack()
+	for _, verb := range []string{"list", "watch"} { // With either verb left, KICK would see the budgets at times.
+		rights := rightsIn(t, kickUser, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}})
+		rights[slices.IndexFunc(rights, func(r right) bool { return r.verb == verb && r.resource == "poddisruptionbudgets" })].take(t)
+	}
 	alone(t)
 	ctx, namespace := t.Context(), newNamespace(t)
 	must(t, errors.Join(adopt(ctx, namespace), changeSource(ctx, namespace, 1)))
