@@ -119,6 +119,10 @@ const (
 	ReasonQuietPeriod = "QuietPeriod"
 	// ReasonDisruptionBudget (WaitingForGate): a PodDisruptionBudget of the workload has no room, because Pods are missing.
 	ReasonDisruptionBudget = "DisruptionBudget"
+	// ReasonDowntime (WaitingForGate): no Pod of an Argo Rollout would serve during the restart, and a policy does not accept that.
+	ReasonDowntime = "Downtime"
+	// ReasonEvictionBlocked (WaitingForGate): the controller of an Argo Rollout could not evict the Pods.
+	ReasonEvictionBlocked = "EvictionBlocked"
 	// ReasonHelmInProgress (WaitingForGate): Helm installs, upgrades or rolls back the release that owns the workload.
 	ReasonHelmInProgress = "HelmInProgress"
 	// ReasonAwaitingCanary (WaitingForGate): another workload tries the change first.
@@ -168,6 +172,9 @@ const (
 	ReasonAlreadyFresh = "AlreadyFresh"
 	// ReasonNotManaged (NoLongerRequired): no policy selects the workload, or no source in scope is left.
 	ReasonNotManaged = "NotManaged"
+	// ReasonTemplateOnly (NoLongerRequired): another workload runs this one's template, and the message names it. KICK neither restarts
+	// this workload nor says what any Pod carries.
+	ReasonTemplateOnly = "TemplateOnly"
 	// ReasonWithdrawn (NoLongerRequired): a restart by hand was withdrawn. The phase is Failed if the restart before it had failed.
 	ReasonWithdrawn = "Withdrawn"
 

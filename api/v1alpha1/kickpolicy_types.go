@@ -117,6 +117,19 @@ const (
 	HelmIgnore HelmMode = "Ignore"
 )
 
+// DowntimeMode says whether a restart by eviction may leave no Pod that serves.
+//
+// +kubebuilder:validation:Enum=Refuse;Accept
+type DowntimeMode string
+
+// The modes.
+const (
+	// DowntimeRefuse holds such a restart back.
+	DowntimeRefuse DowntimeMode = "Refuse"
+	// DowntimeAccept lets it run.
+	DowntimeAccept DowntimeMode = "Accept"
+)
+
 // GitOps says whether restarts wait for Argo CD or Flux.
 type GitOps struct {
 	// provider is the tool that deploys the workloads. With ArgoCD or Flux, each workload has to belong to exactly one object of that
@@ -213,6 +226,12 @@ type Restart struct {
 	// +optional
 	Helm HelmMode `json:"helm,omitempty"`
 
+	// downtime says whether an Argo Rollout may restart if no Pod would serve meanwhile. Its controller starts no Pod ahead, so this
+	// concerns every Rollout with one replica. Accept applies if every policy that manages the workload says so. The default is Refuse.
+	//
+	// +optional
+	Downtime DowntimeMode `json:"downtime,omitempty"`
+
 	// rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After
 	// the deadline KICK's own restart fails, and somebody else's rollout no longer holds a restart back. A rollout that makes progress
 	// may take any time.
@@ -224,47 +243,6 @@ type Restart struct {
 	// +kubebuilder:validation:XValidation:rule="!self.matches('^[^1-9]*0[^1-9]*$')",message="must be positive, such as 15m"
 	RolloutDeadline *Duration `json:"rolloutDeadline,omitempty"`
 }
-
-// Discovery selects workloads and sources by their labels, within the policy's namespace. A selector has at most 64 matchLabels and 64
-// matchExpressions, and an expression at most 1000 values.
-type Discovery struct {
-	// workloadSelector selects Deployments, StatefulSets and DaemonSets by their own labels, not by the labels of their Pods. Write {}
-	// to select every workload of the namespace.
-	//
-	// Example: {matchLabels: {app: web}}
-	//
-	// +required
-	WorkloadSelector metav1.LabelSelector `json:"workloadSelector"`
-
-	// dependencySelector narrows the Secrets and ConfigMaps whose changes count, by the labels of the Secret or
-	// ConfigMap. Without it every source that a selected workload consumes counts.
-	//
-	// Example: {matchLabels: {tier: db}}
-	//
-	// +optional
-	DependencySelector *metav1.LabelSelector `json:"dependencySelector,omitempty"`
-
-	// granularity says which changes of a source count. With Source, any change of content counts. With Key, only the keys that the
-	// workload consumes count. A workload names keys by secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of a
-	// mount. envFrom and a volume mounted as a whole consume every key. A source of more than 256 keys always counts as a whole.
-	//
-	// +optional
-	// +kubebuilder:default=Source
-	Granularity Granularity `json:"granularity,omitempty"`
-}
-
-// Granularity says which changes of a source count.
-//
-// +kubebuilder:validation:Enum=Source;Key
-type Granularity string
-
-// The granularities.
-const (
-	// GranularitySource: any change of the content of a source counts.
-	GranularitySource Granularity = "Source"
-	// GranularityKey: changes of the keys that a workload consumes count.
-	GranularityKey Granularity = "Key"
-)
 
 // KickPolicyStatus is the observed state of a policy.
 type KickPolicyStatus struct {

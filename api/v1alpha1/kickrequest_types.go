@@ -72,7 +72,7 @@ type TargetRef struct {
 	// apiVersion of the workload.
 	//
 	// +required
-	// +kubebuilder:validation:Enum=apps/v1
+	// +kubebuilder:validation:Enum=apps/v1;argoproj.io/v1alpha1
 	APIVersion string `json:"apiVersion"`
 
 	// kind of the workload.
@@ -125,10 +125,10 @@ const (
 
 // SourceChange is the last change of one source that concerns the workload.
 type SourceChange struct {
-	// kind of the source: Secret or ConfigMap, or Manual for a restart that a person asked for.
+	// kind of the source: Secret, ConfigMap or SecretProviderClass, or Manual for a restart that a person asked for.
 	//
 	// +required
-	// +kubebuilder:validation:Enum=Secret;ConfigMap;Manual
+	// +kubebuilder:validation:Enum=Secret;ConfigMap;SecretProviderClass;Manual
 	Kind SourceKind `json:"kind"`
 
 	// name of the source, in the request's namespace. For a restart by hand, the name of the user.

@@ -1,8 +1,10 @@
 package v1alpha1
 
-// WorkloadKind is a kind of workload KICK restarts, all of them in apps/v1.
+import "k8s.io/apimachinery/pkg/runtime/schema"
+
+// WorkloadKind is a kind of workload KICK restarts.
 //
-// +kubebuilder:validation:Enum=Deployment;StatefulSet;DaemonSet
+// +kubebuilder:validation:Enum=Deployment;StatefulSet;DaemonSet;Rollout
 type WorkloadKind string
 
 // The workload kinds KICK knows.
@@ -10,15 +12,27 @@ const (
 	Deployment  WorkloadKind = "Deployment"
 	StatefulSet WorkloadKind = "StatefulSet"
 	DaemonSet   WorkloadKind = "DaemonSet"
+	// ArgoRollout is the kind of Argo Rollouts.
+	ArgoRollout WorkloadKind = "Rollout"
 )
 
-// SourceKind is a kind of object whose content workloads consume, both of them in v1.
+// GroupVersion is the API that serves the kind.
+func (k WorkloadKind) GroupVersion() schema.GroupVersion {
+	if k == ArgoRollout {
+		return schema.GroupVersion{Group: "argoproj.io", Version: "v1alpha1"}
+	}
+	return schema.GroupVersion{Group: "apps", Version: "v1"}
+}
+
+// SourceKind is a kind of object whose content workloads consume.
 type SourceKind string
 
 // The source kinds KICK observes.
 const (
 	Secret    SourceKind = "Secret"
 	ConfigMap SourceKind = "ConfigMap"
+	// SecretProviderClass stands for the files that the Secrets Store CSI driver mounts.
+	SecretProviderClass SourceKind = "SecretProviderClass"
 	// Manual marks a restart by hand among the causes of a request.
 	Manual SourceKind = "Manual"
 )

@@ -111,6 +111,16 @@ func (in *ClusterKickPolicySpec) DeepCopy() *ClusterKickPolicySpec {
 func (in *Discovery) DeepCopyInto(out *Discovery) {
 	*out = *in
 	in.WorkloadSelector.DeepCopyInto(&out.WorkloadSelector)
+	if in.Kinds != nil {
+		in, out := &in.Kinds, &out.Kinds
+		*out = make([]WorkloadKind, len(*in))
+		copy(*out, *in)
+	}
+	if in.Honor != nil {
+		in, out := &in.Honor, &out.Honor
+		*out = make([]Tool, len(*in))
+		copy(*out, *in)
+	}
 	if in.DependencySelector != nil {
 		in, out := &in.DependencySelector, &out.DependencySelector
 		*out = new(v1.LabelSelector)

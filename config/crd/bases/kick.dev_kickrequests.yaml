@@ -165,6 +165,7 @@ spec:
                     description: apiVersion of the workload.
                     enum:
                     - apps/v1
+                    - argoproj.io/v1alpha1
                     type: string
                   kind:
                     description: kind of the workload.
@@ -172,6 +173,7 @@ spec:
                     - Deployment
                     - StatefulSet
                     - DaemonSet
+                    - Rollout
                     type: string
                   name:
                     description: name of the workload.
@@ -224,11 +226,12 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     kind:
-                      description: 'kind of the source: Secret or ConfigMap, or Manual
-                        for a restart that a person asked for.'
+                      description: 'kind of the source: Secret, ConfigMap or SecretProviderClass,
+                        or Manual for a restart that a person asked for.'
                       enum:
                       - Secret
                       - ConfigMap
+                      - SecretProviderClass
                       - Manual
                       type: string
                     name:
@@ -397,11 +400,12 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         kind:
-                          description: 'kind of the source: Secret or ConfigMap, or
-                            Manual for a restart that a person asked for.'
+                          description: 'kind of the source: Secret, ConfigMap or SecretProviderClass,
+                            or Manual for a restart that a person asked for.'
                           enum:
                           - Secret
                           - ConfigMap
+                          - SecretProviderClass
                           - Manual
                           type: string
                         name:
@@ -621,11 +625,13 @@ spec:
                               type: array
                               x-kubernetes-list-type: atomic
                             kind:
-                              description: 'kind of the source: Secret or ConfigMap,
-                                or Manual for a restart that a person asked for.'
+                              description: 'kind of the source: Secret, ConfigMap
+                                or SecretProviderClass, or Manual for a restart that
+                                a person asked for.'
                               enum:
                               - Secret
                               - ConfigMap
+                              - SecretProviderClass
                               - Manual
                               type: string
                             name:
@@ -955,11 +961,13 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           kind:
-                            description: 'kind of the source: Secret or ConfigMap,
-                              or Manual for a restart that a person asked for.'
+                            description: 'kind of the source: Secret, ConfigMap or
+                              SecretProviderClass, or Manual for a restart that a
+                              person asked for.'
                             enum:
                             - Secret
                             - ConfigMap
+                            - SecretProviderClass
                             - Manual
                             type: string
                           name:

@@ -46,7 +46,6 @@ func Slim(object any) (any, error) {
 func slimMetadata(object client.Object) {
 	object.SetNamespace(intern.String(object.GetNamespace()))
 	object.SetManagedFields(nil)
-	object.SetOwnerReferences(nil)
 	object.SetFinalizers(nil)
 	object.SetLabels(intern.Map(object.GetLabels()))
 	annotations := object.GetAnnotations()
@@ -98,7 +97,7 @@ func slimMounts(mounts []corev1.VolumeMount, volumes []corev1.Volume) []corev1.V
 func slimVolumes(volumes []corev1.Volume) []corev1.Volume {
 	var slim []corev1.Volume
 	for i := range volumes {
-		if volumes[i].Secret != nil || volumes[i].ConfigMap != nil || volumes[i].Projected != nil {
+		if volumes[i].Secret != nil || volumes[i].ConfigMap != nil || volumes[i].Projected != nil || volumes[i].CSI != nil {
 			slim = append(slim, volumes[i])
 		}
 	}

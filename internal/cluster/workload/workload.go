@@ -14,7 +14,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/selection"
 )
@@ -86,18 +85,8 @@ func (w *Workload) PodLabels() labels.Set { return w.template().Labels }
 // PodSpec returns the spec of the Pod template.
 func (w *Workload) PodSpec() *corev1.PodSpec { return &w.template().Spec }
 
-// References are the sources that the Pod template consumes.
-func (w *Workload) References() []deps.Reference { return deps.Extract(&w.template().Spec) }
-
-// Reference is the use the Pod template makes of a source. It reports false for a source it does not consume.
-func (w *Workload) Reference(source deps.Source) (deps.Reference, bool) {
-	for _, reference := range w.References() {
-		if reference.Source == source {
-			return reference, true
-		}
-	}
-	return deps.Reference{}, false
-}
+// PodSpecs returns the spec of each template from which a restart would create Pods.
+func (w *Workload) PodSpecs() []*corev1.PodSpec { return []*corev1.PodSpec{w.PodSpec()} }
 
 // Writes lists the last write of each field manager other than KICK. It is empty for a cached workload.
 func (w *Workload) Writes() []rollout.Write {

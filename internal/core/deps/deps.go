@@ -61,9 +61,11 @@ func (r Reference) Reads(key string) bool { return r.Whole || slices.Contains(r.
 // Extract returns the sources that a Pod, or a Pod template, consumes through env, envFrom, secret, configMap and projected
 // volumes, in containers, init containers and sidecars, sorted by source. Image pull secrets, service account
 // tokens and credentials of volume drivers are not read by containers and do not count.
-func Extract(spec *corev1.PodSpec) []Reference {
+func Extract(specs ...*corev1.PodSpec) []Reference {
 	found := collector{}
-	walk(spec, func() collector { return found })
+	for _, spec := range specs {
+		walk(spec, func() collector { return found })
+	}
 	return found.references()
 }
 

@@ -49,6 +49,10 @@ type Policy struct {
 	IgnoresBudgets bool
 	// IgnoresHelm is true if restarts need not wait for Helm.
 	IgnoresHelm bool
+	// AcceptsDowntime is true if a restart by eviction may leave no Pod that serves.
+	AcceptsDowntime bool
+	// FollowsCSI is true if rotations by the Secrets Store CSI driver count.
+	FollowsCSI bool
 	// Expiry is how long before the end of a running certificate its renewal passes the schedule, zero for never.
 	Expiry time.Duration
 	// Guard says what becomes of restarts that bypass KICK.
@@ -85,6 +89,7 @@ func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.Error
 		Guard:        spec.Guard,
 		Trusts:       spec.Adoption == v1alpha1.AdoptionTrust,
 		ByKey:        spec.Discovery.Granularity == v1alpha1.GranularityKey,
+		FollowsCSI:   spec.Discovery.SecretsStoreCSI == v1alpha1.SourcesFollow,
 		workloads:    labels.Nothing(),
 		dependencies: labels.Nothing(),
 	}
@@ -114,7 +119,7 @@ func (p *Policy) setLimits(restart *v1alpha1.Restart) {
 	p.MinInterval, p.RolloutDeadline = length(restart.MinInterval), length(restart.RolloutDeadline)
 	p.MaxConcurrent = int(ptr.Deref(restart.MaxConcurrent, 0))
 	p.Canaries, p.IgnoresBudgets = int(restart.Canary), restart.DisruptionBudgets == v1alpha1.BudgetsIgnore
-	p.IgnoresHelm = restart.Helm == v1alpha1.HelmIgnore
+	p.IgnoresHelm, p.AcceptsDowntime = restart.Helm == v1alpha1.HelmIgnore, restart.Downtime == v1alpha1.DowntimeAccept
 }
 
 // length reads a duration that the API server defaults; absent means none.

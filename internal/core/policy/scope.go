@@ -84,6 +84,14 @@ func (s Scope) RespectsBudgets() bool { return s.any(func(p Policy) bool { retur
 // WaitsForHelm reports whether any policy has restarts wait for Helm.
 func (s Scope) WaitsForHelm() bool { return s.any(func(p Policy) bool { return !p.IgnoresHelm }) }
 
+// AcceptsDowntime reports whether every policy that manages the workload lets a restart leave no Pod that serves.
+func (s Scope) AcceptsDowntime() bool {
+	return !s.any(func(p Policy) bool { return !p.AcceptsDowntime && !p.OnlyRestrains })
+}
+
+// FollowsCSI reports whether any policy restarts the workload for rotations by the Secrets Store CSI driver.
+func (s Scope) FollowsCSI() bool { return s.any(func(p Policy) bool { return p.FollowsCSI }) }
+
 // Canaries is how many canaries may try a change at once: the smallest number that a policy asks for, zero if none asks.
 func (s Scope) Canaries() (fewest int) {
 	for _, policy := range s.Policies {

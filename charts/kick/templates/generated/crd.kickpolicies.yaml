@@ -151,6 +151,14 @@ spec:
                         type: object
                     type: object
                     x-kubernetes-map-type: atomic
+                  generatedSources:
+                    description: |-
+                      generatedSources says whether a source counts whose controller also owns the workload. An operator that generates both usually
+                      reloads the source itself. The default is Follow.
+                    enum:
+                    - Follow
+                    - Ignore
+                    type: string
                   granularity:
                     default: Source
                     description: |-
@@ -161,10 +169,53 @@ spec:
                     - Source
                     - Key
                     type: string
+                  honor:
+                    description: |-
+                      honor narrows the policy to the workloads that the annotations of these tools switch on, and to the sources that those annotations
+                      name. The selectors still apply.
+
+                      Example: [Reloader, Wave]
+                    items:
+                      description: Tool is another tool that restarts workloads, and
+                        is told so by annotations.
+                      enum:
+                      - Reloader
+                      - Wave
+                      type: string
+                    maxItems: 2
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
+                  kinds:
+                    description: |-
+                      kinds lists the kinds of workloads to manage. The default is Deployment, StatefulSet and DaemonSet. Rollout, of Argo Rollouts, also
+                      needs the chart value argoRollouts.enabled.
+
+                      Example: [Deployment, Rollout]
+                    items:
+                      description: WorkloadKind is a kind of workload KICK restarts.
+                      enum:
+                      - Deployment
+                      - StatefulSet
+                      - DaemonSet
+                      - Rollout
+                      type: string
+                    maxItems: 4
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
+                  secretsStoreCSI:
+                    description: |-
+                      secretsStoreCSI says whether a workload restarts when the Secrets Store CSI driver rotates the files of its Pods. Follow also needs
+                      the chart value secretsStoreCSI.enabled. The default is Ignore.
+                    enum:
+                    - Follow
+                    - Ignore
+                    type: string
                   workloadSelector:
                     description: |-
-                      workloadSelector selects Deployments, StatefulSets and DaemonSets by their own labels, not by the labels of their Pods. Write {}
-                      to select every workload of the namespace.
+                      workloadSelector selects workloads by their own labels, not by the labels of their Pods. Write {} to select every workload of the
+                      namespace.
 
                       Example: {matchLabels: {app: web}}
                     properties:
@@ -287,6 +338,14 @@ spec:
                     enum:
                     - Respect
                     - Ignore
+                    type: string
+                  downtime:
+                    description: |-
+                      downtime says whether an Argo Rollout may restart if no Pod would serve meanwhile. Its controller starts no Pod ahead, so this
+                      concerns every Rollout with one replica. Accept applies if every policy that manages the workload says so. The default is Refuse.
+                    enum:
+                    - Refuse
+                    - Accept
                     type: string
                   helm:
                     description: |-

@@ -170,6 +170,7 @@ spec:
                     description: apiVersion of the workload.
                     enum:
                     - apps/v1
+                    - argoproj.io/v1alpha1
                     type: string
                   kind:
                     description: kind of the workload.
@@ -177,6 +178,7 @@ spec:
                     - Deployment
                     - StatefulSet
                     - DaemonSet
+                    - Rollout
                     type: string
                   name:
                     description: name of the workload.
@@ -229,11 +231,12 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     kind:
-                      description: 'kind of the source: Secret or ConfigMap, or Manual
-                        for a restart that a person asked for.'
+                      description: 'kind of the source: Secret, ConfigMap or SecretProviderClass,
+                        or Manual for a restart that a person asked for.'
                       enum:
                       - Secret
                       - ConfigMap
+                      - SecretProviderClass
                       - Manual
                       type: string
                     name:
@@ -402,11 +405,12 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         kind:
-                          description: 'kind of the source: Secret or ConfigMap, or
-                            Manual for a restart that a person asked for.'
+                          description: 'kind of the source: Secret, ConfigMap or SecretProviderClass,
+                            or Manual for a restart that a person asked for.'
                           enum:
                           - Secret
                           - ConfigMap
+                          - SecretProviderClass
                           - Manual
                           type: string
                         name:
@@ -626,11 +630,13 @@ spec:
                               type: array
                               x-kubernetes-list-type: atomic
                             kind:
-                              description: 'kind of the source: Secret or ConfigMap,
-                                or Manual for a restart that a person asked for.'
+                              description: 'kind of the source: Secret, ConfigMap
+                                or SecretProviderClass, or Manual for a restart that
+                                a person asked for.'
                               enum:
                               - Secret
                               - ConfigMap
+                              - SecretProviderClass
                               - Manual
                               type: string
                             name:
@@ -960,11 +966,13 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           kind:
-                            description: 'kind of the source: Secret or ConfigMap,
-                              or Manual for a restart that a person asked for.'
+                            description: 'kind of the source: Secret, ConfigMap or
+                              SecretProviderClass, or Manual for a restart that a
+                              person asked for.'
                             enum:
                             - Secret
                             - ConfigMap
+                            - SecretProviderClass
                             - Manual
                             type: string
                           name:

@@ -1,0 +1,93 @@
+package facts
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/observation"
+)
+
+// observeSources takes the records of the sources in the workload's scope.
+func (g *Gathering) observeSources(ctx context.Context) error {
+	g.Facts.Observed, g.Facts.References = newObserved(), g.Workload.References()
+	if !g.Facts.Scope.Managed() {
+		return nil
+	}
+	for _, reference := range g.Facts.References {
+		key := source.Key{Namespace: g.Workload.Key.Namespace, Source: reference.Source}
+		switch metadata, err := g.Scopes.Sources.Metadata(ctx, key); {
+		case apierrors.IsForbidden(err) && g.Scopes.Unseen != nil:
+			if record := g.Scopes.Unseen(key, err); record != nil {
+				g.Facts.Changes[key.Source] = record.ChangedAt
+			}
+		case err != nil:
+			return err
+		case metadata == nil && reference.Required:
+			g.Facts.Missing = append(g.Facts.Missing, fmt.Sprintf("the %s %s", key.Kind, key.Name))
+		case metadata != nil && g.Facts.Scope.AdmitsSource(labels.Set(metadata.Labels)):
+			g.observe(reference, metadata, g.Scopes.Records.Get(key))
+		}
+	}
+	return nil
+}
+
+func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record) {
+	observed, name := &g.Facts.Observed, reference.Source
+	if record == nil {
+		observed.Unobserved = true
+		return
+	}
+	if g.Notes.awaitsRead(name, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
+		observed.Unread = append(observed.Unread, fmt.Sprintf("the %s %s", name.Kind, name.Name))
+	}
+	if record.Emptied && reference.Required {
+		observed.Missing = append(observed.Missing, fmt.Sprintf("the content of the emptied %s %s", name.Kind, name.Name))
+	} else if lacks := record.Lacks(reference); lacks != "" {
+		observed.Missing = append(observed.Missing, missingKey(lacks, name))
+	} else if record.Keys == nil && len(reference.RequiredKeys) > 0 {
+		observed.Unchecked = append(observed.Unchecked, reference)
+	}
+	reading, keys := readingOf(g.Facts.Scope, reference, metadata, record)
+	reading.addTo(observed)
+	observed.Keys[name], observed.Writers[name], observed.Renewals[name] = keys, source.Writers(metadata), record.Renewals(reference)
+	if g.Sighting.follows(record.ResourceVersion, g.Workload) {
+		g.Facts.Evidence.Preceding[name] = reading.ChangedAt
+	}
+}
+
+// supplyKeys looks for required keys in the sources whose keys the ledger does not list.
+func (g *Gathering) supplyKeys(ctx context.Context) error {
+	for _, reference := range g.Facts.Unchecked {
+		key := source.Key{Namespace: g.Facts.Namespace, Source: reference.Source}
+		lacks, err := g.Scopes.Sources.Lacks(ctx, key, reference.RequiredKeys)
+		if err != nil {
+			return err
+		}
+		if lacks != "" {
+			g.Facts.Missing = append(g.Facts.Missing, missingKey(lacks, reference.Source))
+		}
+	}
+	g.Facts.Unchecked = nil
+	return nil
+}
+
+func missingKey(key string, of deps.Source) string {
+	return fmt.Sprintf("the key %s of the %s %s", key, of.Kind, of.Name)
+}
+
+func newObserved() assess.Observed {
+	return assess.Observed{
+		Changes: freshness.Changes{}, FirstSights: freshness.Changes{}, Debuts: map[deps.Source]*observation.Debut{},
+		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{},
+		Returned: map[deps.Source][]observation.Span{}, Renewals: map[deps.Source][]observation.Certificate{},
+	}
+}
