@@ -33,7 +33,7 @@ type surroundings struct {
 // neighbour is a workload in the namespace of a policy.
 type neighbour struct {
 	selection.Candidate
-	annotations map[string]string
+	described policy.Workload
 }
 
 // advised is a policy with its surroundings.
@@ -49,7 +49,7 @@ type advised struct {
 func advise(judged v1alpha1.Policy, parsed policy.Policy, around surroundings) []string {
 	a := advised{surroundings: around, spec: judged.Terms(), parsed: parsed}
 	for _, workload := range around.workloads {
-		if parsed.SelectsWorkload(workload.Labels) {
+		if parsed.SelectsWorkload(workload.described) {
 			a.selected = append(a.selected, workload)
 		}
 	}
@@ -124,7 +124,7 @@ func atOverlap(a advised) []string {
 		var shared []string
 		for _, workload := range a.selected {
 			// A suspended policy or a dry run does not apply beside an active policy.
-			if len(policy.ScopeOf([]policy.Policy{a.parsed, other}, workload.Labels).Policies) > 1 {
+			if len(policy.ScopeOf([]policy.Policy{a.parsed, other}, workload.described).Policies) > 1 {
 				shared = append(shared, workload.Name)
 			}
 		}
@@ -208,6 +208,6 @@ func atGitOps(a advised) []string {
 }
 
 func (n neighbour) carries(mark string) bool {
-	_, annotated := n.annotations[mark]
+	_, annotated := n.described.Annotations[mark]
 	return annotated || n.Labels.Has(mark)
 }

@@ -23,7 +23,8 @@ func parse(t testing.TB, p *v1alpha1.KickPolicy) policy.Policy {
 }
 
 func app(name string) neighbour {
-	return neighbour{Candidate: selection.Candidate{Name: "Deployment " + name, Labels: labels.Set{"app": name}}}
+	own := labels.Set{"app": name}
+	return neighbour{Candidate: selection.Candidate{Name: "Deployment " + name, Labels: own}, described: deploymentWith(own)}
 }
 
 // marked is a workload with a label, and an annotation, of which one may be empty.
@@ -33,7 +34,7 @@ func marked(name, label, annotation string) neighbour {
 		n.Labels[label] = "x"
 	}
 	if annotation != "" {
-		n.annotations = map[string]string{annotation: "x"}
+		n.described.Annotations = map[string]string{annotation: "x"}
 	}
 	return n
 }

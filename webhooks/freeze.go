@@ -45,12 +45,12 @@ func atFreeze(a advised) []string {
 func atOverruled(a advised) []string {
 	var advice []string
 	for _, other := range a.policies {
-		shares := func(n neighbour) bool { return other.SelectsWorkload(n.Labels) }
+		shares := func(n neighbour) bool { return other.SelectsWorkload(n.described) }
 		if !other.Cluster || other.DryRun || other.ScheduleOnly || !slices.ContainsFunc(a.selected, shares) {
 			continue
 		}
 		advice = append(advice, voidedTerms(a.parsed, other)...)
-		own := a.selected[slices.IndexFunc(a.selected, shares)].Labels
+		own := a.selected[slices.IndexFunc(a.selected, shares)].described
 		deciding, _ := policy.Strictest(policy.Guards([]policy.Policy{a.parsed, other}, own, own, a.now))
 		if deciding.Cluster && deciding.Guard != a.parsed.Guard && !a.parsed.DryRun && !a.parsed.Suspended {
 			advice = append(advice,

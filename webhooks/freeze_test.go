@@ -24,7 +24,7 @@ func TestNoPolicyOfTheNamespaceLetsAStampPastAFreeze(t *testing.T) {
 			spec.Guard = guard
 			own := parse(t, &v1alpha1.KickPolicy{Spec: spec})
 			passes := func(policies ...policy.Policy) bool { // as when the redirector has failed
-				guards := policy.Guards(policies, nil, nil, noon)
+				guards := policy.Guards(policies, deploymentWith(nil), deploymentWith(nil), noon)
 				return answer(judge(write{updated: new("now"), momentary: true, guards: guards}), admission.Request{}).Allowed
 			}
 			_, plain := freezeUntil("2999", true)

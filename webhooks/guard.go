@@ -107,7 +107,8 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 type restartable struct {
 	Kind     string `json:"kind"`
 	Metadata struct {
-		Labels labels.Set `json:"labels"`
+		Labels      labels.Set        `json:"labels"`
+		Annotations map[string]string `json:"annotations"`
 	} `json:"metadata"`
 	Spec struct {
 		Template struct {
@@ -127,7 +128,16 @@ func decodeRestartable(raw runtime.RawExtension, kind string) (restartable, erro
 	if seen.Kind != "" && seen.Kind != kind {
 		return seen, fmt.Errorf("it is a %q and not the %s that is to be judged", seen.Kind, kind)
 	}
+	seen.Kind = kind
 	return seen, nil
+}
+
+// described lacks the owners, which only say which sources count.
+func (r restartable) described() policy.Workload {
+	return policy.Workload{
+		Kind: v1alpha1.WorkloadKind(r.Kind), Labels: r.Metadata.Labels,
+		Annotations: r.Metadata.Annotations, PodAnnotations: r.Spec.Template.Metadata.Annotations,
+	}
 }
 
 // stamp is an annotation of the Pod template, nil if it is absent.
@@ -159,7 +169,7 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 		momentary: momentary(updated.stamp(annotation), g.clock.Now()),
 	}
 	policies, err := g.scopes.Policies(ctx, request.Namespace)
-	judged.guards = policy.Guards(policies, old.Metadata.Labels, updated.Metadata.Labels, g.clock.Now())
+	judged.guards = policy.Guards(policies, old.described(), updated.described(), g.clock.Now())
 	return judged, err
 }
 

@@ -83,7 +83,7 @@ func (r *redirector) when(ctx context.Context, written admission.Request, decisi
 	// The guard has just read both without an error.
 	policies, _ := r.guard.scopes.Policies(ctx, written.Namespace)
 	updated, _ := decodeRestartable(written.Object, written.Kind.Kind)
-	scope := policy.ScopeOf(policies, updated.Metadata.Labels)
+	scope := policy.ScopeOf(policies, updated.described())
 	var block *gate.Block
 	if len(scope.Policies) <= mostSearched {
 		block = gate.Evaluate(gate.Input{Scope: scope, Now: r.guard.clock.Now()})

@@ -46,7 +46,7 @@ func (s *surroundings) add(ctx context.Context, scopes *facts.Scopes, namespace 
 	}
 	workloads, err := scopes.Workloads.InNamespace(ctx, namespace)
 	for _, w := range workloads {
-		s.workloads = append(s.workloads, neighbour{Candidate: w.Candidate(), annotations: w.Object().GetAnnotations()})
+		s.workloads = append(s.workloads, neighbour{Candidate: w.Candidate(), described: w.Described()})
 	}
 	return err
 }

@@ -129,7 +129,7 @@ func TestAPolicyGuardsWhatItSelectsBeforeOrAfterTheWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := ""
-			for i, guard := range policy.Guards(policies, tc.old, tc.updated, noon) {
+			for i, guard := range policy.Guards(policies, deploymentWith(tc.old), deploymentWith(tc.updated), noon) {
 				if i > 0 {
 					got += " "
 				}
@@ -167,8 +167,13 @@ func TestAPolicyOfTheNamespaceCannotWeakenTheGuardOfAClusterPolicy(t *testing.T)
 		if tc.own != nil {
 			policies = append(policies, parse(t, &v1alpha1.KickPolicy{Spec: *tc.own}))
 		}
-		if got := judge(write{updated: new("now"), momentary: true, guards: policy.Guards(policies, nil, nil, noon)}); got.effect != tc.want {
+		guards := policy.Guards(policies, deploymentWith(nil), deploymentWith(nil), noon)
+		if got := judge(write{updated: new("now"), momentary: true, guards: guards}); got.effect != tc.want {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
+}
+
+func deploymentWith(own map[string]string) policy.Workload {
+	return policy.Workload{Kind: v1alpha1.Deployment, Labels: own}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 
@@ -70,7 +69,7 @@ func (c *Controller) unrecordedBeside(ctx context.Context, first source.Key) ([]
 	}
 	var keys []source.Key
 	for _, w := range workloads {
-		scope := policy.ScopeOf(policies, w.Labels())
+		scope := policy.ScopeOf(policies, w.Described())
 		if !scope.Managed() || len(keys) >= maxBaselines {
 			continue
 		}
@@ -82,7 +81,7 @@ func (c *Controller) unrecordedBeside(ctx context.Context, first source.Key) ([]
 			if err != nil {
 				return nil, err
 			}
-			if metadata != nil && scope.AdmitsSource(labels.Set(metadata.Labels)) {
+			if metadata != nil && scope.AdmitsSource(source.Described(key.Source, metadata)) {
 				keys = append(keys, key)
 			}
 		}

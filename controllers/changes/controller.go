@@ -78,7 +78,7 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 	if again, settled := c.settled(key, metadata); settled {
 		return ctrl.Result{RequeueAfter: again}, nil
 	}
-	consumers, err := c.Scopes.Consumers(ctx, key, metadata.Labels)
+	consumers, err := c.Scopes.Consumers(ctx, key, metadata)
 	if err != nil || len(consumers) == 0 {
 		return ctrl.Result{}, err // A source without managed consumers is never read.
 	}

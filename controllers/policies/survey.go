@@ -49,7 +49,7 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 		found.match = found.match.Discreet()
 	}
 	for _, sourceLabels := range t.consumed {
-		if parsed.AdmitsSource(sourceLabels) {
+		if parsed.AdmitsSource(policy.Source{Labels: sourceLabels}) {
 			found.sources++
 		}
 	}
@@ -78,11 +78,11 @@ func (t *tally) add(ctx context.Context, namespace string, parsed policy.Policy)
 	}
 	for _, w := range list {
 		t.candidates = append(t.candidates, w.Candidate())
-		if !parsed.Reaches(w.Labels(), policies) {
+		if !parsed.Reaches(w.Described(), policies) {
 			continue
 		}
 		t.selected++
-		t.share(parsed, policies, w.Labels())
+		t.share(parsed, policies, w.Described())
 		if err := t.addSources(ctx, w); err != nil {
 			return err
 		}
@@ -91,7 +91,7 @@ func (t *tally) add(ctx context.Context, namespace string, parsed policy.Policy)
 }
 
 // share counts a workload for the other policies that select it. A cluster policy does not publish the names of the namespaces' policies.
-func (t *tally) share(parsed policy.Policy, policies []policy.Policy, own labels.Set) {
+func (t *tally) share(parsed policy.Policy, policies []policy.Policy, own policy.Workload) {
 	unnamed := false
 	for _, other := range policies {
 		switch {

@@ -200,7 +200,7 @@ func previewWorkloads(ctx context.Context, cluster *connection.Cluster, p v1alph
 // reachers names the policies that manage or restrain a workload.
 func reachers(policies []policy.Policy, w *workload.Workload) (names []string) {
 	for _, p := range policies {
-		if p.Reaches(w.Labels(), policies) {
+		if p.Reaches(w.Described(), policies) {
 			names = append(names, p.Name)
 		}
 	}
@@ -240,7 +240,7 @@ func heldClaims(ctx context.Context, reader client.Reader, namespace string, all
 func trialsUnder(policies []policy.Policy, workloads []*workload.Workload, report *preview.Report) (trials []preview.Trial) {
 	peers, places := map[string][]canary.Peer{}, map[string]int{}
 	for _, w := range workloads {
-		consumer := facts.Consumer{Workload: w, Scope: policy.ScopeOf(policies, w.Labels())}.Peer()
+		consumer := facts.Consumer{Workload: w, Scope: policy.ScopeOf(policies, w.Described())}.Peer()
 		peer, takesPart := consumer.Foreseen()
 		if !takesPart {
 			continue

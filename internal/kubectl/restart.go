@@ -123,7 +123,7 @@ func (s restarter) askAll(ctx context.Context, installed *installation.Manager, 
 	}
 	targets, failures := chosen.read(ctx, s.Cluster)
 	for _, target := range targets {
-		switch scope, name := policy.ScopeOf(policies, target.Labels()), shown(target.Key); {
+		switch scope, name := policy.ScopeOf(policies, target.Described()), shown(target.Key); {
 		case scope.Managed():
 			written, err := s.ask(ctx, target, &v1alpha1.ManualRestart{
 				RequestedAt: metav1.NewMicroTime(s.Now().UTC().Truncate(time.Microsecond)), RequestedBy: user,

@@ -18,7 +18,8 @@ func (m *machine) rolloutRestart(t *rapid.T, met map[string]bool) func() {
 	c, w, by := m.c, m.workload(t), oneOf(t, "by", "alice", "bob")
 	return func() {
 		policies := must((&facts.Scopes{Cache: c.objects}).Policies(silent, namespace))
-		deciding, guarded := policy.Strictest(policy.Guards(policies, w.labels, w.labels, c.now))
+		described := policy.Workload{Kind: v1alpha1.Deployment, Labels: w.labels}
+		deciding, guarded := policy.Strictest(policy.Guards(policies, described, described, c.now))
 		stamp, freeze := c.second().Format(time.RFC3339), c.guardingFreeze(w)
 		switch {
 		case guarded && deciding.Guard == v1alpha1.GuardRedirect:

@@ -7,7 +7,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/assess"
@@ -33,7 +32,7 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 			return err
 		case metadata == nil && reference.Required:
 			g.Facts.Missing = append(g.Facts.Missing, fmt.Sprintf("the %s %s", key.Kind, key.Name))
-		case metadata != nil && g.Facts.Scope.AdmitsSource(labels.Set(metadata.Labels)):
+		case metadata != nil && g.Facts.Scope.AdmitsSource(source.Described(key.Source, metadata)):
 			g.observe(reference, metadata, g.Scopes.Records.Get(key))
 		}
 	}

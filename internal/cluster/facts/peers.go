@@ -65,7 +65,7 @@ func (g *Gathering) shared(ctx context.Context, key source.Key, around *neighbou
 	if metadata == nil || record == nil {
 		return shared, workload.ErrMoved // The source was deleted during this pass.
 	}
-	consumers, err := g.Scopes.consumersUnder(ctx, around.policies, key, metadata.Labels)
+	consumers, err := g.Scopes.consumersUnder(ctx, around.policies, key, source.Described(key.Source, metadata))
 	if err != nil {
 		return shared, err
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -47,7 +46,7 @@ func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading,
 		if err != nil {
 			return nil, err
 		}
-		if metadata == nil || !scope.AdmitsSource(labels.Set(metadata.Labels)) {
+		if metadata == nil || !scope.AdmitsSource(source.Described(key.Source, metadata)) {
 			continue
 		}
 		reading := Reading{Source: key.Source, Written: metadata.ResourceVersion}

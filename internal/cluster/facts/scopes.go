@@ -6,7 +6,6 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -53,36 +52,36 @@ func (s *Scopes) Of(ctx context.Context, w *workload.Workload) (policy.Scope, er
 	if err != nil {
 		return policy.Scope{}, err
 	}
-	return policy.ScopeOf(policies, w.Labels()), nil
+	return policy.ScopeOf(policies, w.Described()), nil
 }
 
 // ChangeFor returns when a source last changed as far as the consumer is concerned, with the keys if only those count.
 func ChangeFor(
 	scope policy.Scope, reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record,
 ) (time.Time, map[string]time.Time) {
-	if scope.ByKey(labels.Set(metadata.Labels)) {
+	if scope.ByKey(source.Described(reference.Source, metadata)) {
 		return record.Consumed(reference)
 	}
 	return record.ChangedAt, nil
 }
 
 // Consumers returns the workloads that consume a source and have a policy that covers it.
-func (s *Scopes) Consumers(ctx context.Context, key source.Key, sourceLabels labels.Set) ([]Consumer, error) {
+func (s *Scopes) Consumers(ctx context.Context, key source.Key, metadata metav1.Object) ([]Consumer, error) {
 	policies, err := s.Policies(ctx, key.Namespace)
 	if err != nil || len(policies) == 0 {
 		return nil, err
 	}
-	return s.consumersUnder(ctx, policies, key, sourceLabels)
+	return s.consumersUnder(ctx, policies, key, source.Described(key.Source, metadata))
 }
 
-func (s *Scopes) consumersUnder(ctx context.Context, policies []policy.Policy, key source.Key, of labels.Set) ([]Consumer, error) {
+func (s *Scopes) consumersUnder(ctx context.Context, policies []policy.Policy, key source.Key, of policy.Source) ([]Consumer, error) {
 	workloads, err := s.Workloads.Consumers(ctx, key.Namespace, key.Source)
 	if err != nil {
 		return nil, err
 	}
 	var consumers []Consumer
 	for _, w := range workloads {
-		if scope := policy.ScopeOf(policies, w.Labels()); scope.Managed() && scope.AdmitsSource(of) {
+		if scope := policy.ScopeOf(policies, w.Described()); scope.Managed() && scope.AdmitsSource(of) {
 			consumers = append(consumers, Consumer{Workload: w, Scope: scope})
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
 	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // Key names a source.
@@ -50,6 +51,15 @@ func KeyOf(kind v1alpha1.SourceKind, object client.Object) Key {
 		Namespace: object.GetNamespace(),
 		Source:    deps.Source{Kind: kind, Name: object.GetName()},
 	}
+}
+
+// Described is a source as policies see it.
+func Described(name deps.Source, metadata metav1.Object) policy.Source {
+	described := policy.Source{Source: name, Labels: metadata.GetLabels(), Annotations: metadata.GetAnnotations()}
+	if controller := metav1.GetControllerOfNoCopy(metadata); controller != nil {
+		described.Controller = controller.UID
+	}
+	return described
 }
 
 // LastWrite returns the latest date, in whole seconds, among the creation of an object and the writes in its managedFields.

@@ -19,7 +19,7 @@ func BenchmarkScopeOf(b *testing.B) {
 	}
 	workload := labels.Set{"app": "app-7", "team": "shop", "tier": "front"}
 	for b.Loop() {
-		policy.ScopeOf(policies, workload)
+		policy.ScopeOf(policies, deployment(workload))
 	}
 }
 

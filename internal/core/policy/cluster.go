@@ -14,6 +14,9 @@ import (
 func parseCluster(object *v1alpha1.ClusterKickPolicy) (Policy, field.ErrorList) {
 	parsed, faults := parseTerms(v1alpha1.KindClusterPolicy+"/"+object.Name, object.Terms())
 	parsed.Cluster, parsed.OnlyRestrains = true, object.Spec.Discovery == nil
+	if parsed.OnlyRestrains {
+		parsed.kinds = nil
+	}
 	if object.Spec.ScheduleOnly && parsed.OnlyRestrains {
 		parsed = parsed.scheduleAlone()
 	}
@@ -55,8 +58,8 @@ func (p Policy) Reference() string {
 // Title names the policy with its kind, within a sentence.
 func (p Policy) Title() string { return strings.Replace(p.Reference(), "/", " ", 1) }
 
-// Reaches reports whether the policy manages a workload with these labels, or restrains it while one of the others manages it.
-func (p Policy) Reaches(workload labels.Labels, others []Policy) bool {
+// Reaches reports whether the policy manages a workload, or restrains it while one of the others manages it.
+func (p Policy) Reaches(workload Workload, others []Policy) bool {
 	manages := func(q Policy) bool { return !q.OnlyRestrains && q.SelectsWorkload(workload) }
 	return manages(p) || p.OnlyRestrains && slices.ContainsFunc(others, manages)
 }

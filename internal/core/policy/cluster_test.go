@@ -51,7 +51,7 @@ func TestHowBothKindsOfPolicyCombine(t *testing.T) {
 			policies = append(policies, described(words))
 		}
 		for range 2 {
-			scope := ScopeOf(policies, labels.Set{})
+			scope := ScopeOf(policies, Workload{Kind: v1alpha1.Deployment})
 			if strings.Join(scope.Names(), ",") != tc.apply || scope.Suspended() != tc.suspended || scope.DryRun() != tc.dry {
 				t.Errorf("of %s apply %v (suspended: %v, dry: %v)", tc.given, scope.Names(), scope.Suspended(), scope.DryRun())
 			}
@@ -63,8 +63,8 @@ func TestHowBothKindsOfPolicyCombine(t *testing.T) {
 func TestAFreezeMakesNoFurtherChangeCount(t *testing.T) {
 	own := described("own")
 	own.ByKey, own.dependencies = true, labels.SelectorFromSet(labels.Set{"tier": "db"})
-	scope := ScopeOf([]Policy{described("freeze"), own}, labels.Set{})
-	if scope.AdmitsSource(labels.Set{}) || !scope.ByKey(labels.Set{"tier": "db"}) {
+	scope := ScopeOf([]Policy{described("freeze"), own}, Workload{Kind: v1alpha1.Deployment})
+	if scope.AdmitsSource(Source{Labels: labels.Set{}}) || !scope.ByKey(Source{Labels: labels.Set{"tier": "db"}}) {
 		t.Error("the freeze widens what the policy of the namespace covers")
 	}
 }
@@ -76,7 +76,7 @@ func TestAPlainFreezeLeavesThePaceToOthers(t *testing.T) {
 	}})
 	own := described("own")
 	own.IgnoresBudgets, own.IgnoresHelm, own.Trusts, own.RolloutDeadline = true, true, true, time.Minute
-	scope := ScopeOf([]Policy{freeze, own}, labels.Set{})
+	scope := ScopeOf([]Policy{freeze, own}, Workload{Kind: v1alpha1.Deployment})
 	quiet, most := scope.Quiet()
 	if len(scope.Policies) != 2 || quiet+most+scope.MinInterval() != 0 || scope.RolloutDeadline() != time.Minute || scope.RespectsBudgets() ||
 		scope.WaitsForHelm() || !scope.Trusts() {
@@ -101,6 +101,23 @@ func TestHowNumbersOfCanariesCombine(t *testing.T) {
 		}
 		if scope.Canaries() != tc.atOnce || scope.CanariesToPass() != tc.toPass {
 			t.Errorf("%+v: %d at once, %d to pass", tc, scope.Canaries(), scope.CanariesToPass())
+		}
+	}
+}
+
+func TestKinds(t *testing.T) {
+	asking := func(kinds ...v1alpha1.WorkloadKind) Policy {
+		parsed, _ := Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Discovery: v1alpha1.Discovery{Kinds: kinds}}})
+		return parsed
+	}
+	freeze, _ := Parse(&v1alpha1.ClusterKickPolicy{})
+	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet, v1alpha1.ArgoRollout} {
+		w, rollout := Workload{Kind: kind}, kind == v1alpha1.ArgoRollout
+		if asking().SelectsWorkload(w) == rollout || asking(v1alpha1.ArgoRollout).SelectsWorkload(w) != rollout {
+			t.Errorf("%s: only a policy that asks for Rollouts selects them, and it selects nothing else", kind)
+		}
+		if scope := ScopeOf([]Policy{freeze, asking(kind)}, w); len(scope.Policies) != 2 {
+			t.Errorf("%s: the scope is %q, want the freeze in it", kind, scope.Names())
 		}
 	}
 }

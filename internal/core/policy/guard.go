@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"time"
 
-	"k8s.io/apimachinery/pkg/labels"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
 // Guards returns the policies that reach a workload before or after a write. Removing a label in the same write therefore does not
 // bypass the guard.
-func Guards(policies []Policy, old, updated labels.Set, now time.Time) []Policy {
+func Guards(policies []Policy, old, updated Workload, now time.Time) []Policy {
 	var managing, restraining []Policy
 	for _, p := range policies {
 		stays := p.Reaches(updated, policies)

@@ -3,6 +3,7 @@ package policy
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
@@ -64,6 +65,8 @@ type Policy struct {
 	// SelectorsValid is false for a policy whose selectors do not parse: it selects nothing.
 	SelectorsValid bool
 
+	// kinds is nil for a policy that reaches every kind.
+	kinds        []v1alpha1.WorkloadKind
 	namespaces   matcher
 	workloads    matcher
 	dependencies matcher
@@ -90,6 +93,7 @@ func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.Error
 		Trusts:       spec.Adoption == v1alpha1.AdoptionTrust,
 		ByKey:        spec.Discovery.Granularity == v1alpha1.GranularityKey,
 		FollowsCSI:   spec.Discovery.SecretsStoreCSI == v1alpha1.SourcesFollow,
+		kinds:        KindsOf(&spec.Discovery),
 		workloads:    labels.Nothing(),
 		dependencies: labels.Nothing(),
 	}
@@ -127,10 +131,28 @@ func length(duration *v1alpha1.Duration) time.Duration {
 	return ptr.Deref(duration, v1alpha1.Duration{}).Duration
 }
 
-// SelectsWorkload reports whether the policy manages a workload with these labels.
-func (p Policy) SelectsWorkload(workload labels.Labels) bool { return p.workloads.Matches(workload) }
+// defaultKinds lacks Rollouts, so that an upgrade of KICK restarts nothing new.
+var defaultKinds = []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet}
 
-// AdmitsSource reports whether changes of a source with these labels count for the policy.
-func (p Policy) AdmitsSource(source labels.Labels) bool {
-	return !p.OnlyRestrains && source.Get(IgnoreLabel) != "true" && p.dependencies.Matches(source)
+// KindsOf returns the kinds of workloads that a discovery asks for. The result is read-only.
+func KindsOf(discovery *v1alpha1.Discovery) []v1alpha1.WorkloadKind {
+	if len(discovery.Kinds) == 0 {
+		return defaultKinds
+	}
+	return discovery.Kinds
+}
+
+// SelectsKind reports whether the policy reaches workloads of a kind.
+func (p Policy) SelectsKind(kind v1alpha1.WorkloadKind) bool {
+	return p.kinds == nil || slices.Contains(p.kinds, kind)
+}
+
+// SelectsWorkload reports whether the policy manages a workload.
+func (p Policy) SelectsWorkload(workload Workload) bool {
+	return p.SelectsKind(workload.Kind) && p.workloads.Matches(workload.Labels)
+}
+
+// AdmitsSource reports whether changes of a source count for the policy.
+func (p Policy) AdmitsSource(source Source) bool {
+	return !p.OnlyRestrains && source.Labels[IgnoreLabel] != "true" && p.dependencies.Matches(source.Labels)
 }

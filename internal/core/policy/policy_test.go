@@ -117,7 +117,7 @@ func TestParseNamesTheFieldOfEveryFault(t *testing.T) {
 			if len(paths) != len(tc.paths) {
 				t.Fatalf("faults at %v, want %v", paths, tc.paths)
 			}
-			if parsed.SelectsWorkload(labels.Set{"app": "x"}) != tc.selected || parsed.AdmitsSource(labels.Set{}) != tc.selected {
+			if parsed.SelectsWorkload(deployment(labels.Set{"app": "x"})) != tc.selected || parsed.AdmitsSource(sourceWith(labels.Set{})) != tc.selected {
 				t.Errorf("the policy selects workloads and sources: want %v", tc.selected)
 			}
 			if parsed.SelectorsValid != tc.selected {
@@ -170,7 +170,7 @@ func TestScopeOf(t *testing.T) {
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			scope := policy.ScopeOf(parse(t, tc.policies...), tc.workload)
+			scope := policy.ScopeOf(parse(t, tc.policies...), deployment(tc.workload))
 			if diff := cmp.Diff(tc.names, scope.Names()); diff != "" {
 				t.Errorf("policies (-want +got):\n%s", diff)
 			}
@@ -186,12 +186,12 @@ func TestScopeAdmitsTheUnionOfSources(t *testing.T) {
 	scope := policy.ScopeOf(parse(t,
 		policyOf("a", everything, only(map[string]string{"tier": "db"})),
 		policyOf("b", everything, only(map[string]string{"tier": "cache"})),
-	), nil)
-	if scope.AdmitsSource(labels.Set{"tier": "db", policy.IgnoreLabel: "true"}) {
+	), deployment(nil))
+	if scope.AdmitsSource(sourceWith(labels.Set{"tier": "db", policy.IgnoreLabel: "true"})) {
 		t.Error("a source that is to be ignored is admitted")
 	}
 	for tier, want := range map[string]bool{"db": true, "cache": true, "web": false} {
-		if got := scope.AdmitsSource(labels.Set{"tier": tier}); got != want {
+		if got := scope.AdmitsSource(sourceWith(labels.Set{"tier": tier})); got != want {
 			t.Errorf("tier %s admitted: %v, want %v", tier, got, want)
 		}
 	}
@@ -210,7 +210,7 @@ func TestAScopeIsAsRestrainedAsItsStrictestPolicy(t *testing.T) {
 	scope := policy.ScopeOf(parse(t,
 		policyOf("a", everything, restraint(time.Second, 3*time.Second, 4*time.Second)),
 		policyOf("b", everything, restraint(2*time.Second, time.Second, 5*time.Second)),
-	), nil)
+	), deployment(nil))
 	quiet, _ := scope.Quiet()
 	got := []time.Duration{quiet, scope.MinInterval(), scope.RolloutDeadline()}
 	if diff := cmp.Diff([]time.Duration{2 * time.Second, 3 * time.Second, 5 * time.Second}, got); diff != "" {
@@ -224,10 +224,16 @@ func TestOnlyConsumedKeysCountWhereEveryPolicyThatAdmitsTheSourceSaysSo(t *testi
 	scope := policy.ScopeOf(parse(t,
 		policyOf("a", everything, byKey),
 		policyOf("b", everything, only(map[string]string{"tier": "db"})),
-	), nil)
+	), deployment(nil))
 	for tier, want := range map[string]bool{"db": false, "web": true} {
-		if got := scope.ByKey(labels.Set{"tier": tier}); got != want {
+		if got := scope.ByKey(sourceWith(labels.Set{"tier": tier})); got != want {
 			t.Errorf("tier %s by key: %v, want %v", tier, got, want)
 		}
 	}
 }
+
+func deployment(own labels.Set) policy.Workload {
+	return policy.Workload{Kind: v1alpha1.Deployment, Labels: own}
+}
+
+func sourceWith(own labels.Set) policy.Source { return policy.Source{Labels: own} }

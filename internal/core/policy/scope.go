@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/labels"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
@@ -28,10 +26,10 @@ func (p Policy) rank() int {
 	}
 }
 
-// ScopeOf returns the scope of a workload with these labels. Dry runs apply only if no active policy manages the workload.
+// ScopeOf returns the scope of a workload. Dry runs apply only if no active policy manages the workload.
 // Suspended policies apply only if no other policy manages it; KICK then creates its requests and lets them wait. A suspended cluster
 // policy always applies, or a policy within the namespace would lift it.
-func ScopeOf(policies []Policy, workload labels.Labels) Scope {
+func ScopeOf(policies []Policy, workload Workload) Scope {
 	var selected []Policy
 	rank := 0
 	for _, policy := range policies {
@@ -126,8 +124,8 @@ func (s Scope) ClusterAsksForCanaries() bool {
 	return s.any(func(p Policy) bool { return p.Cluster && p.Canaries > 0 })
 }
 
-// AdmitsSource reports whether any policy in scope admits a source with these labels.
-func (s Scope) AdmitsSource(source labels.Labels) bool {
+// AdmitsSource reports whether any policy in scope admits a source.
+func (s Scope) AdmitsSource(source Source) bool {
 	return s.any(func(p Policy) bool { return p.AdmitsSource(source) })
 }
 
@@ -136,8 +134,8 @@ func (s Scope) Trusts() bool {
 	return s.Managed() && !s.any(func(p Policy) bool { return !p.Trusts && !p.OnlyRestrains })
 }
 
-// ByKey reports whether only the consumed keys of a source with these labels count: every policy that admits it says so.
-func (s Scope) ByKey(source labels.Labels) bool {
+// ByKey reports whether only the consumed keys of a source count: every policy that admits it says so.
+func (s Scope) ByKey(source Source) bool {
 	return !s.any(func(p Policy) bool { return !p.ByKey && p.AdmitsSource(source) })
 }
 

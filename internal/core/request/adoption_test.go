@@ -3,8 +3,6 @@ package request_test
 import (
 	"testing"
 
-	"k8s.io/apimachinery/pkg/labels"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -18,7 +16,7 @@ func (w *world) trust(others ...v1alpha1.Policy) {
 		parsed, _ := policy.Parse(object)
 		policies = append(policies, parsed)
 	}
-	w.facts.Scope = policy.ScopeOf(policies, labels.Set{})
+	w.facts.Scope = policy.ScopeOf(policies, policy.Workload{Kind: v1alpha1.Deployment})
 }
 
 // Each story begins with a Pod that is older than the date of its Secret.

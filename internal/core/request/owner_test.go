@@ -7,7 +7,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"pgregory.net/rapid"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -280,7 +279,7 @@ func TestAStampIsIssuedExactlyWhenEveryLinkAllows(t *testing.T) {
 			policies = append(policies, parsed)
 			allowed = allowed && open(windows, w.now) && cached.permits(spec.GitOps, w.now) && live.permits(spec.GitOps, w.now)
 		}
-		w.facts.Scope = policy.ScopeOf(policies, labels.Set{})
+		w.facts.Scope = policy.ScopeOf(policies, policy.Workload{Kind: v1alpha1.Deployment})
 		w.facts.Owners = cached.facts(rt)
 		step := decideLive(rt, w, live.facts(rt))
 		if (step.Stamp != "") != allowed {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
@@ -21,7 +20,7 @@ import (
 // manageBy puts the workload under one policy.
 func (w *world) manageBy(spec v1alpha1.KickPolicySpec) {
 	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}, Spec: spec})
-	w.facts.Scope = policy.ScopeOf([]policy.Policy{parsed}, labels.Set{})
+	w.facts.Scope = policy.ScopeOf([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
 }
 
 func lasting(d time.Duration) *v1alpha1.Duration { return &v1alpha1.Duration{Duration: d} }

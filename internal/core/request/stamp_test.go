@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
@@ -360,7 +359,7 @@ func TestTheClockIsLookedAtWhileAnOpeningIsWaitedFor(t *testing.T) {
 	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Schedule: v1alpha1.Schedule{
 		Windows: []v1alpha1.Window{{Kind: v1alpha1.WindowAllow, Cron: "0 20 * * *", Duration: "1h"}},
 	}}})
-	w.facts.Scope = policy.ScopeOf([]policy.Policy{parsed}, labels.Set{})
+	w.facts.Scope = policy.ScopeOf([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
 	if step := w.decide(); !step.RecheckAt.Equal(w.now.Add(time.Minute)) {
 		t.Errorf("looks again at %s", step.RecheckAt)
 	}

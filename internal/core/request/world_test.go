@@ -8,7 +8,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
@@ -70,7 +69,7 @@ func (w *world) manage(suspended bool, restart ...v1alpha1.Restart) {
 		spec.Restart = r
 	}
 	parsed, _ := policy.Parse(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}, Spec: spec})
-	w.facts.Scope = policy.ScopeOf([]policy.Policy{parsed}, labels.Set{})
+	w.facts.Scope = policy.ScopeOf([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment})
 }
 
 func (w *world) startPods(seconds float64) {

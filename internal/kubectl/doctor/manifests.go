@@ -35,7 +35,7 @@ func checkManifests(ctx context.Context, e *examination) {
 				return
 			}
 		}
-		if slices.ContainsFunc(policies[namespace], func(p policy.Policy) bool { return p.Reaches(w.Labels(), policies[namespace]) }) {
+		if slices.ContainsFunc(policies[namespace], func(p policy.Policy) bool { return p.Reaches(w.Described(), policies[namespace]) }) {
 			affected[hazard] = append(affected[hazard], strings.ToLower(string(w.Key.Kind))+"/"+w.Key.Name+" in namespace "+namespace)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
@@ -73,7 +72,7 @@ func manage(specs ...v1alpha1.KickPolicySpec) func(*explain.Input) {
 			parsed, _ := policy.Parse(&v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Name: string(rune('a' + i))}, Spec: spec})
 			policies = append(policies, parsed)
 		}
-		in.Facts.Scope = policy.ScopeOf(policies, labels.Set{})
+		in.Facts.Scope = policy.ScopeOf(policies, policy.Workload{Kind: v1alpha1.Deployment})
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -61,7 +60,7 @@ func (s *standings) standing(
 		return explain.SourceState{Standing: explain.Ignored, Detail: "has the label " + policy.IgnoreLabel}
 	case !scope.Managed():
 		return explain.SourceState{Standing: explain.NotCovered, Detail: "no policy selects the workload"}
-	case !scope.AdmitsSource(labels.Set(metadata.Labels)):
+	case !scope.AdmitsSource(source.Described(key.Source, metadata)):
 		return explain.SourceState{Standing: explain.NotCovered, Detail: "no dependencySelector of the policies selects it"}
 	}
 	record := s.records.Get(key)

@@ -115,7 +115,7 @@ func selected(t *testing.T, printed string, workloads []migrate.Workload) []stri
 				t.Fatalf("%v in %s", faults.ToAggregate(), document)
 			}
 			restarted := w.Kind == "Deployment" || w.Kind == "StatefulSet" || w.Kind == "DaemonSet"
-			if restarted && w.Namespace == object.Namespace && parsed.SelectsWorkload(after) {
+			if restarted && w.Namespace == object.Namespace && parsed.SelectsWorkload(policy.Workload{Kind: v1alpha1.Deployment, Labels: after}) {
 				names = append(names, w.String())
 			}
 		}
