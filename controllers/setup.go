@@ -25,6 +25,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/departure"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/cluster/optional"
 	"github.com/kick-dev/kick/internal/cluster/owner"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -119,6 +120,10 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 			return fmt.Errorf("index %T by its sources: %w", object, err)
 		}
 	}
+	optionalKinds, err := optional.New(mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return err
+	}
 	owners, err := owner.New(mgr.GetConfig(), mgr.GetHTTPClient(), options.GitOps)
 	if err != nil {
 		return err
@@ -148,7 +153,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		c.restarts.WakeWaitingForOwners(ctx)
 		c.policies.WakeGitOpsPolicies(ctx)
 	}
-	return errors.Join(mgr.Add(owners), mgr.Add(budgets), mgr.Add(c.Flusher),
+	return errors.Join(mgr.Add(optionalKinds), mgr.Add(owners), mgr.Add(budgets), mgr.Add(c.Flusher),
 		c.Changes.AddTo(mgr), c.Restarts.AddTo(mgr), c.Policies.AddTo(mgr), c.Notifications.AddTo(mgr))
 }
 

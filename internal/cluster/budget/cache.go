@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/kick-dev/kick/internal/cluster/intern"
+	"github.com/kick-dev/kick/internal/cluster/watching"
 	"github.com/kick-dev/kick/internal/core/disruption"
 )
 
@@ -108,7 +109,7 @@ func slim(object any) (any, error) {
 func (c *Cache) Start(ctx context.Context) error {
 	var running sync.WaitGroup
 	for _, w := range c.watches {
-		running.Go(func() { w.informer.RunWithContext(ctx) })
+		running.Go(func() { w.informer.RunWithContext(watching.Dispensable(ctx)) })
 	}
 	running.Wait()
 	return nil

@@ -2,6 +2,7 @@
 package watching
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -72,6 +73,13 @@ func (w *Watches) Wrap(next http.RoundTripper) http.RoundTripper {
 	return &follower{watches: w, next: next}
 }
 
+type dispensable struct{}
+
+// Dispensable marks the watches of a context as ones that KICK can work without. Check does not miss them if they are forbidden.
+func Dispensable(ctx context.Context) context.Context {
+	return context.WithValue(ctx, dispensable{}, true)
+}
+
 type follower struct {
 	watches *Watches
 	next    http.RoundTripper
@@ -91,8 +99,8 @@ func (f *follower) RoundTrip(request *http.Request) (*http.Response, error) {
 		f.watches.rejected(path, err.Error())
 	case response.StatusCode == http.StatusNotFound && !strings.HasPrefix(path, ownKinds):
 		f.watches.giveUp(path) // A kind that is not served any more cannot be missed.
-	case response.StatusCode == http.StatusForbidden && strings.HasSuffix(path, "/poddisruptionbudgets"):
-		f.watches.giveUp(path) // KICK works without budgets, and says so.
+	case response.StatusCode == http.StatusForbidden && request.Context().Value(dispensable{}) != nil:
+		f.watches.giveUp(path)
 	case response.StatusCode != http.StatusOK:
 		f.watches.rejected(path, response.Status)
 	default:

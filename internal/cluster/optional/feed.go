@@ -1,0 +1,153 @@
+package optional
+
+import (
+	"context"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/tools/cache"
+	ctrl "sigs.k8s.io/controller-runtime"
+)
+
+// firstRetry is the pause after a failed list or watch. It doubles up to discoveryPeriod.
+const firstRetry = time.Second
+
+// feed lists and watches one namespace, or all.
+type feed struct {
+	watch     *Watch
+	namespace string
+	client    dynamic.ResourceInterface
+
+	// The lock of the watch guards these fields. A refusal lasts until both a list and a watch have worked after it.
+	refused, listed, watched bool
+}
+
+// run fills the cache until the context ends. After a failure other than a refusal the cache stays in use.
+func (f *feed) run(ctx context.Context) {
+	name := f.watch.kind.Resource.GroupResource().String()
+	source := cache.ToListWatcherWithWatchListSemantics(
+		&cache.ListWatch{ListWithContextFunc: f.list, WatchFuncWithContext: f.follow}, f.watch.watcher.dynamic)
+	reflector := cache.NewReflectorWithOptions(source, &unstructured.Unstructured{}, f.store(ctx), cache.ReflectorOptions{Name: name})
+	for pause := firstRetry; ; pause = min(2*pause, discoveryPeriod) {
+		began := time.Now()
+		err := reflector.ListAndWatchWithContext(ctx)
+		switch {
+		case err == nil, ctx.Err() != nil, apierrors.IsForbidden(err):
+		case apierrors.IsNotFound(err):
+			f.watch.update(ctx, func() { f.watch.asked = true })
+			f.watch.watcher.Nudge()
+		default:
+			ctrl.LoggerFrom(ctx).Error(err, "list or watch; will retry", "resource", name)
+		}
+		if time.Since(began) > discoveryPeriod {
+			pause = firstRetry
+		}
+		if !wait(ctx, pause, nil) {
+			return
+		}
+	}
+}
+
+func (f *feed) selecting(options metav1.ListOptions) metav1.ListOptions {
+	options.LabelSelector, options.FieldSelector = f.watch.kind.LabelSelector, f.watch.kind.FieldSelector
+	return options
+}
+
+// list tries a watch first after a refusal. With the right to list alone, every retry would otherwise read all objects.
+func (f *feed) list(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+	f.watch.mu.Lock()
+	refused := f.refused
+	f.watch.mu.Unlock()
+	if refused {
+		trial, err := f.client.Watch(ctx, f.selecting(metav1.ListOptions{}))
+		if err != nil {
+			return nil, err
+		}
+		trial.Stop()
+	}
+	list, err := f.client.List(ctx, f.selecting(options))
+	return list, f.answered(ctx, err)
+}
+
+func (f *feed) follow(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
+	events, err := f.client.Watch(ctx, f.selecting(options))
+	if err == nil {
+		f.reached(ctx, &f.watched)
+	}
+	return events, f.answered(ctx, err)
+}
+
+// answered notes a refusal, and returns the error.
+func (f *feed) answered(ctx context.Context, err error) error {
+	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
+		f.watch.update(ctx, func() { f.refused, f.listed, f.watched = true, false, false })
+	}
+	return err
+}
+
+// reached notes that a list or a watch has worked.
+func (f *feed) reached(ctx context.Context, step *bool) {
+	f.watch.update(ctx, func() {
+		*step = true
+		f.refused = f.refused && (!f.listed || !f.watched)
+	})
+}
+
+// store returns where the reflector puts what it reads.
+func (f *feed) store(ctx context.Context) *store {
+	return &store{
+		reduce: f.watch.reduce,
+		put:    func(e *entry) { f.watch.put(ctx, e) },
+		replace: func(entries []*entry) {
+			f.watch.replace(ctx, f.namespace, entries)
+			f.reached(ctx, &f.listed)
+		},
+	}
+}
+
+// store adapts the cache to a reflector. An informer would not say when it has listed again after a refusal.
+type store struct {
+	reduce  func(any) *entry
+	put     func(*entry)
+	replace func([]*entry)
+}
+
+var _ cache.TransformingStore = (*store)(nil)
+
+// Add implements cache.ReflectorStore.
+func (s *store) Add(object any) error { return s.Update(object) }
+
+// Update implements cache.ReflectorStore.
+func (s *store) Update(object any) error {
+	s.put(s.reduce(object))
+	return nil
+}
+
+// Delete implements cache.ReflectorStore.
+func (s *store) Delete(object any) error {
+	s.put(&entry{ObjectName: s.reduce(object).ObjectName})
+	return nil
+}
+
+// Replace implements cache.ReflectorStore.
+func (s *store) Replace(objects []any, _ string) error {
+	entries := make([]*entry, len(objects))
+	for i, object := range objects {
+		entries[i] = s.reduce(object)
+	}
+	s.replace(entries)
+	return nil
+}
+
+// Resync implements cache.ReflectorStore.
+func (*store) Resync() error { return nil }
+
+// Transformer implements cache.TransformingStore. It reduces the objects of a streamed list as they arrive.
+func (s *store) Transformer() cache.TransformFunc {
+	return func(object any) (any, error) { return s.reduce(object), nil }
+}

@@ -1,0 +1,168 @@
+// Package optional watches kinds that may be absent, late or forbidden. The manager's cache would wait for such a kind without
+// end. This package discovers it at run time, watches it while the API server serves it, and says why it cannot be read.
+package optional
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+)
+
+const (
+	// discoveryPeriod is how long the answer holds that a kind is not served.
+	discoveryPeriod = 30 * time.Second
+	// discoveryPause is the shortest time between two discoveries.
+	discoveryPause = 200 * time.Millisecond
+)
+
+// Kind describes what to watch. Resource and Reduce are required.
+type Kind struct {
+	Resource schema.GroupVersionResource
+	// Namespaces are the watched namespaces; nil stands for all.
+	Namespaces                   []string
+	LabelSelector, FieldSelector string
+	// Reduce returns what the cache keeps of an object. Nobody may modify that value later. With nil, the object counts as missing.
+	Reduce func(*unstructured.Unstructured) any
+	// Indexes return the values under which ByIndex finds a reduced object.
+	Indexes map[string]func(any) []string
+	// Essential makes the replica unready while the API server refuses the watch.
+	Essential bool
+
+	// Wanted reports whether to look for the kind now. Without it, only Settle looks. A running watch stays when it turns false.
+	Wanted func(context.Context) (bool, error)
+	// Changed is called with the reduced values after the cache has changed; nil stands for no object. That includes the first
+	// list and the end of the kind. Writes that leave the reduced value equal are left out. The watch stands still during the call.
+	Changed func(ctx context.Context, before, after any)
+	// Turned is called after the availability has changed.
+	Turned func(context.Context)
+}
+
+// Watcher discovers and watches the kinds that were added to it.
+type Watcher struct {
+	dynamic   dynamic.Interface
+	discovery discovery.ServerResourcesInterface
+	clock     clock.PassiveClock
+	nudges    chan struct{}
+
+	mu      sync.Mutex
+	watches []*Watch
+}
+
+// New returns a watcher for the cluster of the configuration.
+func New(config *rest.Config, connections *http.Client) (*Watcher, error) {
+	objects, err := dynamic.NewForConfigAndClient(config, connections)
+	if err != nil {
+		return nil, fmt.Errorf("make a client of optional kinds: %w", err)
+	}
+	kinds, err := discovery.NewDiscoveryClientForConfigAndClient(config, connections)
+	if err != nil {
+		return nil, fmt.Errorf("make a client of the API server's kinds: %w", err)
+	}
+	return NewWithClients(objects, kinds), nil
+}
+
+// NewWithClients returns a watcher that uses the given clients.
+func NewWithClients(objects dynamic.Interface, kinds discovery.ServerResourcesInterface) *Watcher {
+	return &Watcher{dynamic: objects, discovery: kinds, clock: clock.RealClock{}, nudges: make(chan struct{}, 1)}
+}
+
+// Add registers a kind. The watcher asks nothing about it until it is wanted or settled.
+func (w *Watcher) Add(kind Kind) *Watch {
+	watch := newWatch(w, kind)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.watches = append(w.watches, watch)
+	return watch
+}
+
+// Nudge triggers a discovery now, for example because a kind has become wanted.
+func (w *Watcher) Nudge() {
+	select {
+	case w.nudges <- struct{}{}:
+	default: // One is due already.
+	}
+}
+
+// NeedLeaderElection implements manager.LeaderElectionRunnable: only the leader restarts workloads.
+func (w *Watcher) NeedLeaderElection() bool { return true }
+
+// Start implements manager.Runnable: it looks for the wanted kinds until the context ends.
+func (w *Watcher) Start(ctx context.Context) error {
+	ctx = ctrl.LoggerInto(ctx, ctrl.LoggerFrom(ctx).WithName("optional"))
+	for {
+		if err := w.Discover(ctx); err != nil {
+			ctrl.LoggerFrom(ctx).Error(err, "discover optional kinds; will retry")
+		}
+		if !wait(ctx, discoveryPause, nil) || !wait(ctx, discoveryPeriod, w.nudges) {
+			return nil
+		}
+	}
+}
+
+// wait returns false when the context has ended.
+func wait(ctx context.Context, pause time.Duration, nudges <-chan struct{}) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(pause):
+	case <-nudges:
+	}
+	return true
+}
+
+// Discover is one round of Start, and must not run beside it. It starts the watch of each wanted kind that is served, and stops
+// the watch of a kind that is gone. It asks nothing about a kind whose watch works. The watches end with the context.
+func (w *Watcher) Discover(ctx context.Context) error {
+	w.mu.Lock()
+	watches := slices.Clone(w.watches)
+	w.mu.Unlock()
+	var faults []error
+	known := answers{}
+	for _, watch := range watches {
+		due, err := watch.due(ctx)
+		if due {
+			var served bool
+			served, err = w.served(watch.kind.Resource, known)
+			watch.discovered(ctx, served, err)
+		}
+		faults = append(faults, err)
+	}
+	return errors.Join(faults...)
+}
+
+// answers caches the served resources during one discovery.
+type answers map[schema.GroupVersion][]metav1.APIResource
+
+// served asks the API server whether it serves a kind.
+func (w *Watcher) served(resource schema.GroupVersionResource, known answers) (bool, error) {
+	version := resource.GroupVersion()
+	if version.Group == "" {
+		return true, nil
+	}
+	resources, asked := known[version]
+	if !asked {
+		list, err := w.discovery.ServerResourcesForGroupVersion(version.String())
+		if err != nil && !apierrors.IsNotFound(err) {
+			return false, fmt.Errorf("ask for the kinds of %s: %w", version, err)
+		}
+		if list != nil {
+			resources = list.APIResources
+		}
+		known[version] = resources
+	}
+	return slices.ContainsFunc(resources, func(served metav1.APIResource) bool { return served.Name == resource.Resource }), nil
+}
