@@ -83,6 +83,17 @@ workers: 32
 # no limit.
 maxConcurrentRestarts: 50
 
+# Argo Rollouts. KICK always reads Rollouts, to recognize a Deployment behind a workloadRef.
+argoRollouts:
+  # Lets KICK patch Rollouts and watch ReplicaSets, and has the guard judge spec.restartAt. A policy also has to
+  # list Rollout in discovery.kinds.
+  enabled: false
+
+# The Secrets Store CSI driver.
+secretsStoreCSI:
+  # Lets KICK read SecretProviderClassPodStatuses. A policy also has to say discovery.secretsStoreCSI: Follow.
+  enabled: false
+
 # Where KICK finds Argo CD. Flux needs no settings.
 gitOps:
   # Flag --argocd-namespaces: the namespaces of Argo CD's control planes. Empty means argocd, or none with

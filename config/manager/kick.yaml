@@ -140,6 +140,14 @@ rules:
   - patch
   - watch
 - apiGroups:
+  - argoproj.io
+  resources:
+  - rollouts
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
   - authorization.k8s.io
   resources:
   - localsubjectaccessreviews
@@ -354,6 +362,9 @@ rules:
   verbs: [get, list]
 - apiGroups: [apps]
   resources: [daemonsets, deployments, statefulsets]
+  verbs: [get, list, watch]
+- apiGroups: [argoproj.io]
+  resources: [rollouts]
   verbs: [get, list, watch]
 - apiGroups: [apps]
   resources: [controllerrevisions, replicasets]

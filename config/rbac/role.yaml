@@ -64,6 +64,7 @@ rules:
   resources:
   - applications
   - appprojects
+  - rollouts
   verbs:
   - get
   - list

@@ -121,6 +121,30 @@ const wantRBAC = header + `{{- define "kick.gitOpsRules" -}}
   - localsubjectaccessreviews
   verbs:
   - create
+{{- if (.Values.argoRollouts).enabled }}
+- apiGroups:
+  - argoproj.io
+  resources:
+  - rollouts
+  verbs:
+  - patch
+- apiGroups:
+  - apps
+  resources:
+  - replicasets
+  verbs:
+  - watch
+{{- end }}
+{{- if (.Values.secretsStoreCSI).enabled }}
+- apiGroups:
+  - secrets-store.csi.x-k8s.io
+  resources:
+  - secretproviderclasspodstatuses
+  verbs:
+  - get
+  - list
+  - watch
+{{- end }}
 {{- include "kick.gitOpsRules" . | nindent 0 }}
 {{- end }}
 {{- if not .Values.watchNamespaces }}

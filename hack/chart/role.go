@@ -3,8 +3,9 @@ package main
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
+
+	"github.com/kick-dev/kick/internal/core/feature"
 )
 
 // These names appear in controller-gen's output: the manager's roles, the placeholder for KICK's namespace, and the
@@ -26,12 +27,8 @@ var clusterScoped = map[string]bool{
 	"validatingwebhookconfigurations": true,
 }
 
-// gitOpsGroups are the API groups of Argo CD and Flux, whose objects may also be in namespaces that KICK does not work in.
-var gitOpsGroups = map[string]bool{
-	"argoproj.io":                 true,
-	"helm.toolkit.fluxcd.io":      true,
-	"kustomize.toolkit.fluxcd.io": true,
-}
+// gitOps are the resources of Argo CD and Flux, whose objects may also be in namespaces that KICK does not work in.
+var gitOps = map[string]bool{"applications": true, "appprojects": true, "helmreleases": true, "kustomizations": true}
 
 // The rules for the watched namespaces form a named template, which each kind of role uses. So do the rules for GitOps objects.
 const (
@@ -71,16 +68,13 @@ func role(o object) (string, []document, error) {
 
 // workingRole is the rights in the namespaces that KICK works in.
 func workingRole(o object) ([]document, error) {
-	var inside, gitOps, across []object
-	for _, rule := range rulesOf(o) {
-		if isGitOps(rule) {
-			gitOps = append(gitOps, rule)
-			continue
-		}
-		within, beyond := splitRule(rule)
-		inside, across = append(inside, within...), append(across, beyond...)
+	across, namespaced := splitRules(rulesOf(o), clusterScoped)
+	owners, inside := splitRules(namespaced, gitOps)
+	featureText, err := featureRules()
+	if err != nil {
+		return nil, err
 	}
-	gitOpsText, err := ruleText(gitOps)
+	gitOpsText, err := ruleText(owners)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +99,7 @@ func workingRole(o object) ([]document, error) {
 	each.body = "rules:\n" + watchedRules
 	return []document{
 		{define: gitOpsRulesName, body: gitOpsText},
-		{define: watchedRulesName, body: insideText + gitOpsRules},
+		{define: watchedRulesName, body: insideText + featureText + gitOpsRules},
 		cluster, bindingOf(cluster),
 		each, bindingOf(each),
 	}, nil
@@ -127,31 +121,43 @@ subjects:
 	return binding
 }
 
-func isGitOps(rule object) bool {
-	groups := dig[[]any](rule, "apiGroups")
-	return len(groups) > 0 && !slices.ContainsFunc(groups, func(group any) bool {
-		name, _ := group.(string)
-		return !gitOpsGroups[name]
-	})
-}
-
-// splitRule splits a rule into the part that a Role can grant and the part that needs a ClusterRole.
-func splitRule(rule object) (inside, across []object) {
-	var within, beyond []any
-	for _, resource := range dig[[]any](rule, "resources") {
-		if name, _ := resource.(string); clusterScoped[name] {
-			beyond = append(beyond, resource)
-		} else {
-			within = append(within, resource)
+// splitRules splits rules into the part about the given resources and the rest.
+func splitRules(rules []object, resources map[string]bool) (about, rest []object) {
+	for _, rule := range rules {
+		var listed, others []any
+		for _, resource := range dig[[]any](rule, "resources") {
+			if name, _ := resource.(string); resources[name] {
+				listed = append(listed, resource)
+			} else {
+				others = append(others, resource)
+			}
+		}
+		if len(listed) > 0 {
+			about = append(about, withResources(rule, listed))
+		}
+		if len(others) > 0 {
+			rest = append(rest, withResources(rule, others))
 		}
 	}
-	if len(within) > 0 {
-		inside = append(inside, withResources(rule, within))
+	return about, rest
+}
+
+// featureRules writes the rules that a value grants.
+func featureRules() (string, error) {
+	var text strings.Builder
+	for _, f := range feature.All {
+		rules, err := marshal(object{"rules": f.Rules})
+		if err != nil {
+			return "", err
+		}
+		text.WriteString(ifEnabled(f) + strings.TrimPrefix(rules, "rules:\n") + "{{- end }}\n")
 	}
-	if len(beyond) > 0 {
-		across = append(across, withResources(rule, beyond))
-	}
-	return inside, across
+	return text.String(), nil
+}
+
+// ifEnabled opens the part of a template that belongs to a feature. An upgrade with --reuse-values may lack the whole group.
+func ifEnabled(f *feature.Feature) string {
+	return "{{- if (.Values." + f.Switch + ").enabled }}\n"
 }
 
 func withResources(rule object, resources []any) object {

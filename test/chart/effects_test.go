@@ -18,6 +18,8 @@ var effects = map[string]struct{ values, upon string }{
 	"namespaceOverride":                      {values: `namespaceOverride: other`},
 	"commonLabels":                           {values: `commonLabels: {cost: low}`},
 	"watchNamespaces":                        {values: `watchNamespaces: [shop]`},
+	"argoRollouts.enabled":                   {values: `argoRollouts: {enabled: true}`},
+	"secretsStoreCSI.enabled":                {values: `secretsStoreCSI: {enabled: true}`},
 	"replicas":                               {values: `replicas: 3`},
 	"image.repository":                       {values: `image: {repository: local/kick}`},
 	"image.tag":                              {values: `image: {tag: v9}`},

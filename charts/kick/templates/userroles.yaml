@@ -23,6 +23,15 @@
 - apiGroups: [apps]
   resources: [daemonsets, deployments, statefulsets]
   verbs: [get, list, watch]
+{{- /* Even without argoRollouts.enabled, a Rollout may run the template of a Deployment. */}}
+- apiGroups: [argoproj.io]
+  resources: [rollouts]
+  verbs: [get, list, watch]
+{{- if (.Values.secretsStoreCSI).enabled }}
+- apiGroups: [secrets-store.csi.x-k8s.io]
+  resources: [secretproviderclasspodstatuses]
+  verbs: [list]
+{{- end }}
 {{- /* kubectl kick wait judges revisions and Pods. */}}
 - apiGroups: [apps]
   resources: [controllerrevisions, replicasets]

@@ -68,6 +68,14 @@
   - patch
   - watch
 - apiGroups:
+  - argoproj.io
+  resources:
+  - rollouts
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
   - authorization.k8s.io
   resources:
   - localsubjectaccessreviews
@@ -126,6 +134,30 @@
   verbs:
   - list
   - watch
+{{- if (.Values.argoRollouts).enabled }}
+- apiGroups:
+  - argoproj.io
+  resources:
+  - rollouts
+  verbs:
+  - patch
+- apiGroups:
+  - apps
+  resources:
+  - replicasets
+  verbs:
+  - watch
+{{- end }}
+{{- if (.Values.secretsStoreCSI).enabled }}
+- apiGroups:
+  - secrets-store.csi.x-k8s.io
+  resources:
+  - secretproviderclasspodstatuses
+  verbs:
+  - get
+  - list
+  - watch
+{{- end }}
 {{- include "kick.gitOpsRules" . | nindent 0 }}
 {{- end }}
 {{- if not .Values.watchNamespaces }}

@@ -1,0 +1,50 @@
+// Package feature lists what KICK only does after a chart value has granted the rights. The chart's rules are generated from it.
+package feature
+
+import (
+	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// KICK always reads Rollouts. A Deployment behind a workloadRef must never be restarted, and only the Rollout shows the reference.
+//
+// +kubebuilder:rbac:groups=argoproj.io,resources=rollouts,verbs=get;list;watch
+
+// Feature is the support of another project's kind.
+type Feature struct {
+	// Name is the project's.
+	Name string
+	// Switch is the group of chart values whose key "enabled" grants the rules.
+	Switch string
+	// Resource is served where the project is installed.
+	Resource schema.GroupVersionResource
+	// Rules are needed in every namespace that KICK works in, beside those of the markers.
+	Rules []rbacv1.PolicyRule
+}
+
+// Value is the chart value that grants the rules.
+func (f *Feature) Value() string { return f.Switch + ".enabled" }
+
+var (
+	rollouts = v1alpha1.ArgoRollout.GroupVersion().WithResource("rollouts")
+	statuses = schema.GroupVersionResource{Group: "secrets-store.csi.x-k8s.io", Version: "v1", Resource: "secretproviderclasspodstatuses"}
+)
+
+// The features.
+var (
+	ArgoRollouts = &Feature{
+		Name: "Argo Rollouts", Switch: "argoRollouts", Resource: rollouts,
+		Rules: []rbacv1.PolicyRule{rule(rollouts.Group, rollouts.Resource, "patch"), rule("apps", "replicasets", "watch")},
+	}
+	SecretsStoreCSI = &Feature{
+		Name: "the Secrets Store CSI driver", Switch: "secretsStoreCSI", Resource: statuses,
+		Rules: []rbacv1.PolicyRule{rule(statuses.Group, statuses.Resource, "get", "list", "watch")},
+	}
+	All = []*Feature{ArgoRollouts, SecretsStoreCSI}
+)
+
+func rule(group, resource string, verbs ...string) rbacv1.PolicyRule {
+	return rbacv1.PolicyRule{APIGroups: []string{group}, Resources: []string{resource}, Verbs: verbs}
+}
