@@ -17,6 +17,9 @@ type Binaries struct {
 	CertManager       string
 	// CertManagerCRDs is the folder of cert-manager's CRD manifests.
 	CertManagerCRDs string
+	// ArgoRollouts and the folder of its CRDs are filled only by BuildArgoRollouts.
+	ArgoRollouts     string
+	ArgoRolloutsCRDs string
 	// Node is filled only by BuildRealNode.
 	Node NodeBinaries
 }

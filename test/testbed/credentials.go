@@ -37,6 +37,7 @@ var groupsOf = map[string][]string{
 	userKwok:              {groupMasters},
 	userKubelet:           {groupMasters},
 	userCertManager:       {groupMasters},
+	UserArgoRollouts:      {groupMasters},
 	userNode:              {"system:nodes"},
 	userKubeProxy:         nil,
 }

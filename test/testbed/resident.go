@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/test/internal/kubeconfig"
 	"github.com/kick-dev/kick/test/internal/process"
 	"github.com/kick-dev/kick/test/testbed/internal/enclosure"
+	"github.com/kick-dev/kick/test/testbed/internal/isolation"
 )
 
 // residentRole is the name under which the executable runs the testbed inside the enclosure.
@@ -26,8 +27,10 @@ const (
 	inheritedFiles
 )
 
-// PlayRole does not return if this process is a part of a real node. A real node starts its owner's executable under other names.
+// PlayRole does not return if this process is a part of a real node, or of Isolate. Both start their owner's executable under other
+// names.
 func PlayRole() {
+	isolation.PlayRole()
 	enclosure.PlayRole()
 	play := map[string]func() error{residentRole: reside, holdingRole: runHoldingRuntime}[filepath.Base(os.Args[0])]
 	if play != nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ func build(ctx context.Context, arguments []string) error {
 	addKubernetes(flags, &s.kubernetes)
 	addCache(flags, &s.cache)
 	addRealNode(flags, &s.realNode)
+	flags.BoolVar(&s.argoRollouts, "argo-rollouts", false, "also build the controller of Argo Rollouts")
 	if err := parse(flags, arguments); err != nil {
 		return err
 	}
@@ -25,10 +27,16 @@ func build(ctx context.Context, arguments []string) error {
 
 func (s *settings) build(ctx context.Context, progress io.Writer) (testbed.Binaries, error) {
 	options := testbed.BuildOptions{Kubernetes: s.kubernetes, Cache: s.cache, Out: progress}
-	if s.realNode {
+	switch {
+	case s.realNode && s.argoRollouts:
+		return testbed.Binaries{}, errors.New("a real node runs no Argo Rollouts: give --real-node or --argo-rollouts")
+	case s.realNode:
 		return testbed.BuildRealNode(ctx, options)
+	case s.argoRollouts:
+		return testbed.BuildArgoRollouts(ctx, options)
+	default:
+		return testbed.Build(ctx, options)
 	}
-	return testbed.Build(ctx, options)
 }
 
 // versions lists the values of the flag --kubernetes.

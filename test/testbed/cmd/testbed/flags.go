@@ -20,6 +20,8 @@ type settings struct {
 	certManager bool
 	realNode    bool
 	images      imageFlags
+	// argoRollouts is a flag of build only.
+	argoRollouts bool
 }
 
 func parseSettings(name string, arguments []string) (*settings, error) {

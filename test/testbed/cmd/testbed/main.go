@@ -26,6 +26,7 @@ const usage = `usage: testbed COMMAND [flags]
   helm       run helm against it: testbed helm -- list
   check-node name what this machine lacks for a real node
   load       give a real node the archive of an image: testbed load image.tar
+  isolate    run a command with loopback as its only network: testbed isolate -- bash
 
 Each command explains its flags with -h.
 `
@@ -43,6 +44,7 @@ var commands = map[string]func(context.Context, []string) error{
 	"helm":       helm,
 	"check-node": checkNode,
 	"load":       load,
+	"isolate":    isolate,
 }
 
 func main() {
@@ -62,7 +64,7 @@ func exitCode(err error) int {
 	case err == nil, errors.Is(err, flag.ErrHelp):
 		return 0
 	case errors.As(err, &client):
-		// kubectl and helm print their own errors.
+		// kubectl, helm and an isolated command print their own errors.
 		return client.ExitCode()
 	default:
 		fmt.Fprintln(os.Stderr, "testbed:", err)
