@@ -1,7 +1,7 @@
 //go:build cluster
 
-// Package integration tests KICK as its users run it: installed by Helm with the chart as it is, on a real control
-// plane, with the certificate of its webhook from the real cert-manager.
+// Package integration tests KICK as its users run it: installed by Helm with the chart's defaults and the rights for other
+// projects' kinds, on a real control plane, with the certificate of its webhook from the real cert-manager.
 package integration
 
 import (
@@ -68,7 +68,7 @@ var _ = BeforeSuite(func(ctx context.Context) {
 	DeferCleanup(stopTestbed)
 
 	helm(ctx, "install", "kick", "../../charts/kick", "--namespace", kickNamespace, "--create-namespace",
-		"--wait", "--timeout", "3m")
+		"--set", "argoRollouts.enabled=true,secretsStoreCSI.enabled=true", "--wait", "--timeout", "3m")
 }, NodeTimeout(15*time.Minute))
 
 // startTestbed starts a control plane and points bed and k8s at it.
