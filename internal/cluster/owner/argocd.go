@@ -190,7 +190,7 @@ func parseSettings(_ Options, object *unstructured.Unstructured) any {
 }
 
 // argoCD gathers what Argo CD says about a workload.
-func (s *watches) argoCD(w *gitops.Workload, availability gitops.Availability) gitops.ArgoCD {
+func (s watches) argoCD(w *gitops.Workload, availability gitops.Availability) gitops.ArgoCD {
 	facts := gitops.ArgoCD{Availability: availability, Planes: map[string]gitops.Plane{}}
 	if facts.Presence != gitops.Readable {
 		return facts
@@ -204,7 +204,7 @@ func (s *watches) argoCD(w *gitops.Workload, availability gitops.Availability) g
 }
 
 // tracked returns the Applications that the tracking annotation of a workload names.
-func (s *watches) tracked(w *gitops.Workload) []*entry {
+func (s watches) tracked(w *gitops.Workload) []*entry {
 	id, ok := gitops.ParseTrackingID(w.Annotations[gitops.TrackingAnnotation])
 	if !ok {
 		return nil
@@ -219,7 +219,7 @@ func (s *watches) tracked(w *gitops.Workload) []*entry {
 }
 
 // addPlane adds the control plane of an Application with the projects that count for it.
-func (s *watches) addPlane(planes map[string]gitops.Plane, a *gitops.Application) {
+func (s watches) addPlane(planes map[string]gitops.Plane, a *gitops.Application) {
 	namespace := a.ControllerNamespace
 	plane, known := planes[namespace]
 	if !known {
@@ -239,7 +239,7 @@ func (s *watches) addPlane(planes map[string]gitops.Plane, a *gitops.Application
 }
 
 // settings returns the settings of a control plane, without its projects.
-func (s *watches) settings(namespace string) gitops.Plane {
+func (s watches) settings(namespace string) gitops.Plane {
 	if found := factsOf[gitops.Plane](s.named(settingsKind, namespace, settingsName)); len(found) > 0 {
 		return *found[0]
 	}
@@ -247,7 +247,7 @@ func (s *watches) settings(namespace string) gitops.Plane {
 }
 
 // usersOf returns the workloads of the Applications in a project. For a nil or global project, it covers the whole control plane.
-func (s *watches) usersOf(plane string, project *gitops.Project) []gitops.ID {
+func (s watches) usersOf(plane string, project *gitops.Project) []gitops.ID {
 	inherited := func(g gitops.GlobalProject) bool { return g.Project == project.Name }
 	if project != nil && slices.ContainsFunc(s.settings(plane).Globals, inherited) {
 		project = nil

@@ -101,9 +101,10 @@ func (b *bed) serve(names ...string) {
 	}
 }
 
+// looks runs one discovery.
 func (b *bed) looks() {
 	b.t.Helper()
-	if err := b.discover(b.t.Context()); err != nil {
+	if err := b.watcher.Discover(b.t.Context()); err != nil {
 		b.t.Fatal(err)
 	}
 }
@@ -120,7 +121,10 @@ func (b *bed) eventually(what string, holds func() bool) {
 // settles waits until a provider has the given presence.
 func (b *bed) settles(provider v1alpha1.GitOpsProvider, presence gitops.Presence) {
 	b.t.Helper()
-	b.eventually("the presence is another", func() bool { return b.watches.availability(provider).Presence == presence })
+	b.eventually("the presence is another", func() bool {
+		b.looks()
+		return b.watches.availability(provider).Presence == presence
+	})
 }
 
 // wakes waits until exactly these workloads were woken since the last call, in any order.

@@ -135,7 +135,7 @@ func isNoLater(asked string, instant metav1.Time) bool {
 }
 
 // flux gathers what Flux says about a workload.
-func (s *watches) flux(w *gitops.Workload, availability gitops.Availability) gitops.Flux {
+func (s watches) flux(w *gitops.Workload, availability gitops.Availability) gitops.Flux {
 	facts := gitops.Flux{Availability: availability}
 	if facts.Presence != gitops.Readable {
 		return facts

@@ -3,10 +3,10 @@ package owner
 import (
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -36,7 +36,7 @@ type kind struct {
 	parse func(Options, *unstructured.Unstructured) any
 	// object is the only name that is read, empty for all.
 	object string
-	// of names a kind that has to be served before this kind is read.
+	// of names a kind that has to be readable before this kind is read.
 	of string
 }
 
@@ -78,19 +78,11 @@ func kindsOf(providers []v1alpha1.GitOpsProvider) []*kind {
 // entry is what the cache keeps of an object: its name and the facts. The specs of Applications and HelmReleases may hold
 // passwords, and their statuses grow large; neither is kept.
 type entry struct {
-	metav1.ObjectMeta
+	types.NamespacedName
 
 	kind  string
 	facts any
 }
-
-var _ runtime.Object = (*entry)(nil)
-
-// GetObjectKind implements runtime.Object.
-func (*entry) GetObjectKind() schema.ObjectKind { return schema.EmptyObjectKind }
-
-// DeepCopyObject implements runtime.Object. An entry is never modified.
-func (e *entry) DeepCopyObject() runtime.Object { return e }
 
 // factsOf returns the facts of type T among the entries, once for each object.
 func factsOf[T any](entries []*entry) []*T {
@@ -108,19 +100,18 @@ func factsOf[T any](entries []*entry) []*T {
 
 // workloadID returns the ID of an inventory entry. It returns false if the object is not a workload.
 func workloadID(group, kind, namespace, name string) (gitops.ID, bool) {
-	if group != gitops.WorkloadsGroup || !workload.Known(v1alpha1.WorkloadKind(kind)) {
+	id := gitops.ID{Kind: v1alpha1.WorkloadKind(kind), Namespace: namespace, Name: name}
+	if group != id.Kind.GroupVersion().Group || !workload.Known(id.Kind) {
 		return gitops.ID{}, false
 	}
-	return gitops.ID{Kind: v1alpha1.WorkloadKind(kind), Namespace: namespace, Name: name}, true
+	return id, true
 }
 
 // entry reads an object into an entry.
 func (k *kind) entry(options Options, object *unstructured.Unstructured) *entry {
 	return &entry{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: object.GetNamespace(), Name: object.GetName(), UID: object.GetUID(), ResourceVersion: object.GetResourceVersion(),
-		},
-		kind: k.name, facts: k.parse(options, object),
+		NamespacedName: types.NamespacedName{Namespace: object.GetNamespace(), Name: object.GetName()},
+		kind:           k.name, facts: k.parse(options, object),
 	}
 }
 

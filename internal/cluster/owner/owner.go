@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/optional"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
@@ -48,11 +49,10 @@ type Reader struct {
 	// Turned is called when a tool has become readable, or no longer is.
 	Turned func(context.Context)
 
-	options   Options
-	dynamic   dynamic.Interface
-	discovery discovery.DiscoveryInterface
-	watches   watches
-	nudges    chan struct{}
+	options Options
+	dynamic dynamic.Interface
+	watcher *optional.Watcher
+	watches watches
 }
 
 // New returns a reader for the cluster of the configuration.
@@ -69,14 +69,19 @@ func New(config *rest.Config, transport *http.Client, options Options) (*Reader,
 }
 
 func newReader(client dynamic.Interface, kinds discovery.DiscoveryInterface, options Options) *Reader {
-	r := &Reader{options: options, dynamic: client, discovery: kinds, nudges: make(chan struct{}, 1)}
-	r.watches.init()
+	r := &Reader{options: options, dynamic: client, watcher: optional.NewWithClients(client, kinds), watches: watches{}}
+	for _, k := range kindsOf([]v1alpha1.GitOpsProvider{v1alpha1.ProviderAuto}) {
+		r.watches[k.name] = r.watch(k)
+	}
 	return r
 }
 
+// Start implements manager.Runnable for the leader: it looks for the kinds that policies want until the context ends.
+func (r *Reader) Start(ctx context.Context) error { return r.watcher.Start(ctx) }
+
 // Facts returns what the caches know about the owners of a workload. Right after the start it waits a while for them.
 func (r *Reader) Facts(ctx context.Context, w *workload.Workload, providers []v1alpha1.GitOpsProvider) gitops.Facts {
-	r.settle(ctx, providers)
+	r.watches.settle(ctx, providers)
 	facts := gitops.Facts{Workload: gitops.Workload{
 		Kind: w.Key.Kind, Namespace: w.Key.Namespace, Name: w.Key.Name, Labels: w.Labels(), Annotations: w.Object().GetAnnotations(),
 	}}
@@ -89,15 +94,13 @@ func (r *Reader) Facts(ctx context.Context, w *workload.Workload, providers []v1
 // availability of a tool, and where its objects are read.
 func (r *Reader) availability(provider v1alpha1.GitOpsProvider) gitops.Availability {
 	now := r.watches.availability(provider)
-	if len(r.options.Namespaces) > 0 {
-		now.Within = r.namespaces()
-	}
+	now.Within = r.namespaces()
 	return now
 }
 
 // Presence reports whether a tool is installed and readable.
 func (r *Reader) Presence(ctx context.Context, provider v1alpha1.GitOpsProvider) gitops.Presence {
-	r.settle(ctx, []v1alpha1.GitOpsProvider{provider})
+	r.watches.settle(ctx, []v1alpha1.GitOpsProvider{provider})
 	return r.watches.availability(provider).Presence
 }
 

@@ -7,15 +7,13 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
-func TestKindsAreWatchedWhileTheyAreServed(t *testing.T) {
+func TestAToolIsReadableOnceItsKindsAreServed(t *testing.T) {
 	b := newBed(t, Options{}, newApplication("argocd", "shop", "", "web"))
 	b.looks()
 	b.settles(v1alpha1.ProviderArgoCD, gitops.Absent)
@@ -32,17 +30,6 @@ func TestKindsAreWatchedWhileTheyAreServed(t *testing.T) {
 	b.serve(applicationKind, projectKind, gitops.HelmRelease)
 	b.looks()
 	b.settles(v1alpha1.ProviderArgoCD, gitops.Readable)
-
-	gone := b.watches.get(applicationKind)
-	b.serve(gitops.HelmRelease)
-	b.failed(t.Context(), gone, apierrors.NewNotFound(schema.GroupResource{}, ""))
-	b.looks()
-	b.settles(v1alpha1.ProviderArgoCD, gitops.Absent)
-	b.eventually("its watch ends", gone.informers[0].IsStopped)
-	web := &gitops.Workload{Kind: v1alpha1.Deployment, Namespace: "shop", Name: "web"}
-	if facts := b.watches.argoCD(web, b.availability(v1alpha1.ProviderArgoCD)); len(facts.Applications) > 0 {
-		t.Errorf("objects of a kind that is gone: %+v", facts.Applications)
-	}
 }
 
 func TestUnwantedKindsCostNoRequest(t *testing.T) {
@@ -116,6 +103,7 @@ func TestAForbiddenKindIsUnreadableUntilPermitted(t *testing.T) {
 	b.serve(applicationKind, projectKind)
 	b.looks()
 	b.eventually("the missing right is named", func() bool {
+		b.looks()
 		now := b.watches.availability(v1alpha1.ProviderArgoCD)
 		return now.Presence == gitops.Unreadable && strings.Contains(now.Message, "may not list or watch appprojects.argoproj.io")
 	})
@@ -252,11 +240,9 @@ func TestLiveReadsPastTheCache(t *testing.T) {
 func TestFactsWaitForTheFirstDiscovery(t *testing.T) {
 	b := newBed(t, Options{}, newApplication("argocd", "shop", "", "web"))
 	b.serve(applicationKind, projectKind)
-	done := make(chan gitops.Facts)
-	go func() { done <- b.Facts(t.Context(), newWorkload(t, "web", nil), b.wanted) }()
-	<-b.nudges // It asks for a look.
-	b.looks()
-	if facts := <-done; facts.ArgoCD.Presence != gitops.Readable || len(facts.ArgoCD.Applications) != 1 {
+	go func() { _ = b.Start(t.Context()) }()
+	facts := b.Facts(t.Context(), newWorkload(t, "web", nil), b.wanted)
+	if facts.ArgoCD.Presence != gitops.Readable || len(facts.ArgoCD.Applications) != 1 {
 		t.Errorf("%+v", facts.ArgoCD)
 	}
 }

@@ -1,139 +1,150 @@
 package owner
 
 import (
+	"context"
 	"slices"
-	"sync"
+	"time"
 
-	"k8s.io/client-go/tools/cache"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/optional"
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
-// watches holds the running watches and the kinds known to be absent.
-type watches struct {
-	mu      sync.Mutex
-	running map[string]*watch
-	// absent holds the kinds that were looked for and are not served.
-	absent map[string]bool
-	// news is closed and replaced whenever the fields above change.
-	news chan struct{}
+// settleTime bounds how long a caller waits for the discovery and the first lists of all kinds together.
+const settleTime = 5 * time.Second
+
+// watches holds the cache of each kind by its name.
+type watches map[string]*optional.Watch
+
+// watch registers a kind with the watcher.
+func (r *Reader) watch(k *kind) *optional.Watch {
+	watched := optional.Kind{
+		Resource: k.resource, Namespaces: r.namespaces(), Indexes: indexes, Essential: true,
+		Reduce: func(object *unstructured.Unstructured) any { return k.entry(r.options, object) },
+		Wanted: func(ctx context.Context) (bool, error) {
+			providers, err := r.Wanted(ctx)
+			return slices.Contains(kindsOf(providers), k) && r.watches.needs(k), err
+		},
+		Changed: func(ctx context.Context, before, after any) {
+			old, _ := before.(*entry)
+			next, _ := after.(*entry)
+			r.changed(ctx, old, next)
+		},
+		Turned: func(ctx context.Context) {
+			if k.name == applicationKind && r.watches.needs(kinds[projectKind]) {
+				r.watcher.Nudge()
+			}
+			r.Turned(ctx)
+		},
+	}
+	if k.object != "" {
+		watched.FieldSelector = fields.OneTermEqualSelector("metadata.name", k.object).String()
+	}
+	return r.watcher.Add(watched)
 }
 
-func (s *watches) init() {
-	s.running, s.absent, s.news = map[string]*watch{}, map[string]bool{}, make(chan struct{})
+// namespaces lists the watched namespaces, nil for all.
+func (r *Reader) namespaces() []string {
+	if len(r.options.Namespaces) == 0 {
+		return nil
+	}
+	return sets.List(sets.New(r.options.Namespaces...).Insert(r.options.ArgoCDNamespaces...))
 }
 
-// announce wakes the callers that wait in settle.
-func (s *watches) announce() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	close(s.news)
-	s.news = make(chan struct{})
+// needs reports whether a kind is of use: the kind that it depends on is readable.
+func (s watches) needs(k *kind) bool {
+	return k.of == "" || s[k.of].Availability().State == optional.Readable
 }
 
-func (s *watches) get(kind string) *watch {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.running[kind]
-}
-
-// start notes that a kind is watched.
-func (s *watches) start(kind string, w *watch) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.running[kind] = w
-	delete(s.absent, kind)
-}
-
-// end marks a kind as absent, and reports whether that changed anything.
-func (s *watches) end(kind string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	known := s.absent[kind]
-	delete(s.running, kind)
-	s.absent[kind] = true
-	return !known
-}
-
-// forget drops the mark of an absent kind that no policy needs. The kind is discovered again once a policy needs it.
-func (s *watches) forget(kind string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.absent, kind)
-}
-
-// undecided reports whether a kind of the providers still awaits discovery or its first list. The channel closes at the next change.
-func (s *watches) undecided(providers []v1alpha1.GitOpsProvider) (bool, <-chan struct{}) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.ContainsFunc(kindsOf(providers), func(k *kind) bool {
-		w := s.running[k.name]
-		if w == nil {
-			return !s.absent[k.name]
+// settle waits up to settleTime until each kind of the providers is listed or known to be absent.
+func (s watches) settle(ctx context.Context, providers []v1alpha1.GitOpsProvider) {
+	ctx, cancel := context.WithTimeout(ctx, settleTime)
+	defer cancel()
+	for _, k := range kindsOf(providers) {
+		if s.needs(k) {
+			s[k.name].Settle(ctx)
 		}
-		return w.availability().Message == stillListing
-	}), s.news
+	}
 }
 
 // availability combines the availability of a tool's kinds. Flux may be installed without one of its controllers.
-func (s *watches) availability(provider v1alpha1.GitOpsProvider) gitops.Availability {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	served := 0
+func (s watches) availability(provider v1alpha1.GitOpsProvider) gitops.Availability {
+	presence := gitops.Absent
 	for _, k := range kindsOf([]v1alpha1.GitOpsProvider{provider}) {
-		w := s.running[k.name]
-		switch {
-		case w == nil && s.absent[k.name] && (k.of == "" || served == 0):
-			continue
-		case w == nil:
-			return gitops.Availability{Presence: gitops.Unreadable, Message: k.resource.GroupResource().String() + " are not watched"}
-		}
-		served++
-		if now := w.availability(); now.Presence != gitops.Readable {
-			return now
+		switch now := s[k.name].Availability(); {
+		case k.of == "" && now.State == optional.Absent, k.of != "" && presence == gitops.Absent:
+		case now.State == optional.Readable:
+			presence = gitops.Readable
+		default:
+			return gitops.Availability{Presence: gitops.Unreadable, Message: now.Message}
 		}
 	}
-	if served == 0 {
-		return gitops.Availability{Presence: gitops.Absent}
-	}
-	return gitops.Availability{Presence: gitops.Readable}
+	return gitops.Availability{Presence: presence}
 }
 
 // indexed returns the cached objects of a kind by an index.
-func (s *watches) indexed(kind, index, value string) []*entry {
-	return s.collect(kind, func(indexer cache.Indexer) []any {
-		found, err := indexer.ByIndex(index, value)
-		if err != nil {
-			return nil // Only an index that does not exist makes an error.
-		}
-		return found
-	})
+func (s watches) indexed(kind, index, value string) []*entry {
+	var entries []*entry
+	for _, found := range s[kind].ByIndex(index, value) {
+		entries = append(entries, found.(*entry))
+	}
+	return entries
 }
 
 // named returns the cached object of a kind by its name, in a list of at most one.
-func (s *watches) named(kind, namespace, name string) []*entry {
-	return s.collect(kind, func(indexer cache.Indexer) []any {
-		found, exists, err := indexer.GetByKey(namespace + "/" + name)
-		if err != nil || !exists {
-			return nil
-		}
-		return []any{found}
-	})
+func (s watches) named(kind, namespace, name string) []*entry {
+	if found, ok := s[kind].Get(namespace, name).(*entry); ok {
+		return []*entry{found}
+	}
+	return nil
 }
 
-func (s *watches) collect(kind string, read func(cache.Indexer) []any) []*entry {
-	w := s.get(kind)
-	if w == nil {
+// Indexes of the caches.
+const (
+	// workloadIndex finds objects by the workloads they list; idKey makes its values.
+	workloadIndex = "workload"
+	// nameIndex finds Applications by their name, in any namespace.
+	nameIndex = "name"
+	// planeIndex finds Applications by the namespace of their control plane.
+	planeIndex = "plane"
+)
+
+// idKey is the value of a workload in the workloadIndex.
+func idKey(id gitops.ID) string { return id.Namespace + "/" + string(id.Kind) + "/" + id.Name }
+
+var indexes = map[string]func(any) []string{
+	workloadIndex: func(e any) []string {
+		var keys []string
+		for _, id := range listedBy(e.(*entry)) {
+			keys = append(keys, idKey(id))
+		}
+		return keys
+	},
+	nameIndex: func(e any) []string { return []string{e.(*entry).Name} },
+	planeIndex: func(e any) []string {
+		if a, ok := e.(*entry).facts.(*gitops.Application); ok {
+			return []string{a.ControllerNamespace}
+		}
+		return nil
+	},
+}
+
+// listedBy returns the workloads that an object lists as its own.
+func listedBy(e *entry) []gitops.ID {
+	switch o := e.facts.(type) {
+	case *gitops.Application:
+		ids := make([]gitops.ID, len(o.Workloads))
+		for i := range o.Workloads {
+			ids[i] = o.Workloads[i].ID
+		}
+		return ids
+	case *gitops.FluxObject:
+		return o.Inventory
+	default:
 		return nil
 	}
-	var entries []*entry
-	for _, informer := range w.informers {
-		for _, object := range read(informer.GetIndexer()) {
-			if e, ok := object.(*entry); ok {
-				entries = append(entries, e)
-			}
-		}
-	}
-	return entries
 }

@@ -34,6 +34,7 @@ func TestAMissingWatchIsNamedOnceItIsMissingForAWhile(t *testing.T) {
 		code  int
 		ends  bool // the stream breaks off
 		stops bool // KICK ends the watch
+		spare bool // KICK can work without the watch
 		after time.Duration
 	}
 	watch := secretsPath + "?watch=true"
@@ -47,6 +48,7 @@ func TestAMissingWatchIsNamedOnceItIsMissingForAWhile(t *testing.T) {
 		"a watch that is back":                   {[]step{{url: watch, code: 200, ends: true, after: 20 * time.Second}, {url: watch, code: 200}}, ""},
 		"one of two watches of a path ended":     {[]step{{url: watch, code: 200}, {url: watch, code: 200, ends: true, after: time.Minute}}, ""},
 		"a watch that is forbidden":              {[]step{{url: watch, code: 403, after: 20 * time.Second}}, "Forbidden"},
+		"a dispensable watch that is forbidden":  {[]step{{url: watch, code: 403, spare: true, after: time.Minute}}, ""},
 		"no API server":                          {[]step{{url: watch, after: 20 * time.Second}}, "connection refused"},
 		"tries that go on":                       {[]step{{url: watch, after: 4 * time.Minute}, {url: watch, after: 4 * time.Minute}}, "for 8m0s"},
 		"a watch that is not tried for any more": {[]step{{url: watch, after: 10 * time.Minute}}, ""},
@@ -65,6 +67,9 @@ func TestAMissingWatchIsNamedOnceItIsMissingForAWhile(t *testing.T) {
 				*server = append(*server, s.code)
 				ctx, stop := context.WithCancel(t.Context())
 				t.Cleanup(stop)
+				if s.spare {
+					ctx = watching.Dispensable(ctx)
+				}
 				request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://server"+s.url, http.NoBody)
 				if err != nil {
 					t.Fatal(err)

@@ -252,5 +252,5 @@ func ParseTrackingID(value string) (TrackingID, bool) {
 
 // of reports whether the id names the workload itself. A copied annotation names another object.
 func (t TrackingID) of(w Workload) bool {
-	return t.Group == WorkloadsGroup && t.Kind == string(w.Kind) && t.ObjectNamespace == w.Namespace && t.ObjectName == w.Name
+	return t.Group == w.Kind.GroupVersion().Group && t.Kind == string(w.Kind) && t.ObjectNamespace == w.Namespace && t.ObjectName == w.Name
 }

@@ -59,7 +59,7 @@ func (a *Application) onlySurplus() bool {
 
 // progress quotes Argo CD's message if it says what the operation waits for. Other messages may quote manifests.
 func (o *Operation) progress(w Workload) string {
-	this := fmt.Sprintf("waiting for healthy state of %s/%s/%s", WorkloadsGroup, w.Kind, w.Name)
+	this := fmt.Sprintf("waiting for healthy state of %s/%s/%s", w.Kind.GroupVersion().Group, w.Kind, w.Name)
 	switch {
 	case o.Message == this, strings.HasPrefix(o.Message, this+" and "):
 		return ": " + o.Message + "; end it if the workload needs this very restart to get healthy"

@@ -29,9 +29,6 @@ type ID struct {
 // ID of the workload.
 func (w Workload) ID() ID { return ID{Kind: w.Kind, Namespace: w.Namespace, Name: w.Name} }
 
-// WorkloadsGroup is the API group of the workloads that KICK manages.
-const WorkloadsGroup = "apps"
-
 // Facts are what the tools of the cluster say about one workload. The zero value blocks every restart that depends on a tool.
 type Facts struct {
 	Workload Workload
