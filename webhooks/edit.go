@@ -12,36 +12,35 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
-	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 )
 
 // edit is a write that changes a stamp. The objects have no Go types, which would drop the fields of a newer Kubernetes.
 type edit struct {
 	old, updated unstructured.Unstructured
-	// annotation holds the stamp.
-	annotation string
+	place        place
+	// stamp is the written value.
+	stamp string
 }
 
-func decodeEdit(request admission.Request, annotation string) (*edit, error) {
-	e := &edit{annotation: annotation}
+func decodeEdit(request admission.Request, in place, stamp string) (*edit, error) {
+	e := &edit{place: in, stamp: stamp}
 	if err := errors.Join(e.old.UnmarshalJSON(request.OldObject.Raw), e.updated.UnmarshalJSON(request.Object.Raw)); err != nil {
 		return nil, fmt.Errorf("decode the objects: %w", err)
 	}
 	return e, nil
 }
 
-// stamp is the written value.
-func (e *edit) stamp() string {
-	value, _, _ := unstructured.NestedString(e.updated.Object, "spec", "template", "metadata", "annotations", e.annotation)
-	return value
-}
-
-// rolls reports whether the Pod template changes in more than the stamp.
+// rolls reports whether the Pod template changes in more than the stamp. A release of a Rollout does not count, because it may leave
+// Pods running that restartAt evicts at once.
 func (e *edit) rolls() bool {
+	if e.place == restartAt {
+		return false
+	}
 	rest := func(object unstructured.Unstructured) map[string]any {
 		template, _, _ := unstructured.NestedMap(object.Object, "spec", "template")
-		unstructured.RemoveNestedField(template, "metadata", "annotations", e.annotation)
+		unstructured.RemoveNestedField(template, "metadata", "annotations", string(e.place))
 		if others, _, _ := unstructured.NestedMap(template, "metadata", "annotations"); len(others) == 0 {
 			unstructured.RemoveNestedField(template, "metadata", "annotations")
 		}
@@ -52,25 +51,25 @@ func (e *edit) rolls() bool {
 
 // declared reports whether the stamp comes from a manifest, by server-side or client-side apply.
 func (e *edit) declared() bool {
-	path := fieldpath.MakePathOrDie("spec", "template", "metadata", "annotations", e.annotation)
 	if slices.ContainsFunc(e.updated.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Operation == metav1.ManagedFieldsOperationApply && fieldsOf(entry).Has(path)
+		return entry.Operation == metav1.ManagedFieldsOperationApply && fieldsOf(entry).Has(managedPath(e.place.path()))
 	}) {
 		return true
 	}
 	manifest := runtime.RawExtension{Raw: []byte(e.updated.GetAnnotations()[corev1.LastAppliedConfigAnnotation])}
 	applied, err := decodeRestartable(manifest, e.updated.GetKind())
-	return err == nil && applied.stamp(e.annotation) != nil && *applied.stamp(e.annotation) == e.stamp()
+	return err == nil && ptr.Equal(applied.stamp(e.place), &e.stamp)
 }
 
-// withoutStamp returns the written object with the old Pod template and the old owners of its annotations.
+// withoutStamp returns the written object with the old stamp and its old owners.
 func (e *edit) withoutStamp() (*unstructured.Unstructured, error) {
-	changed := e.updated.DeepCopy()
-	template, _, _ := unstructured.NestedFieldNoCopy(e.old.Object, "spec", "template")
-	if err := unstructured.SetNestedField(changed.Object, template, "spec", "template"); err != nil {
-		return nil, fmt.Errorf("restore the Pod template: %w", err)
+	changed, path := e.updated.DeepCopy(), e.place.restored()
+	if former, present, _ := unstructured.NestedFieldNoCopy(e.old.Object, path...); !present {
+		unstructured.RemoveNestedField(changed.Object, path...)
+	} else if err := unstructured.SetNestedField(changed.Object, former, path...); err != nil {
+		return nil, fmt.Errorf("restore %s: %w", e.place, err)
 	}
-	owners, err := restoreOwners(e.old.GetManagedFields(), changed.GetManagedFields())
+	owners, err := restoreOwners(path, e.old.GetManagedFields(), changed.GetManagedFields())
 	changed.SetManagedFields(owners)
 	return changed, err
 }

@@ -8,10 +8,6 @@ import (
 
 	admissionv1 "k8s.io/api/admission/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
-	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/json"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -19,7 +15,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 // +kubebuilder:webhook:path=/guard-restarts,mutating=false,failurePolicy=ignore,sideEffects=None,groups=apps,resources=deployments;statefulsets;daemonsets,verbs=update,versions=v1,name=guard.kick.dev,admissionReviewVersions=v1,timeoutSeconds=2,matchPolicy=Equivalent
@@ -89,7 +84,7 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 	if decision.effect == allow {
 		return respond(decision, nil)
 	}
-	change, err := decodeEdit(request, stampAnnotation(old, updated))
+	change, err := decodeEdit(request, judged.place, *judged.updated)
 	if err != nil {
 		return admission.Errored(http.StatusBadRequest, err)
 	}
@@ -103,70 +98,18 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 	return respond(judge(judged), change)
 }
 
-// restartable holds the few fields of a workload that the guard needs. Decoding only these saves time when many updates arrive at once.
-type restartable struct {
-	Kind     string `json:"kind"`
-	Metadata struct {
-		Labels      labels.Set        `json:"labels"`
-		Annotations map[string]string `json:"annotations"`
-	} `json:"metadata"`
-	Spec struct {
-		Template struct {
-			Metadata struct {
-				Annotations map[string]string `json:"annotations"`
-			} `json:"metadata"`
-		} `json:"template"`
-	} `json:"spec"`
-}
-
-// decodeRestartable decodes a workload of the given kind into a restartable.
-func decodeRestartable(raw runtime.RawExtension, kind string) (restartable, error) {
-	var seen restartable
-	if err := json.Unmarshal(raw.Raw, &seen); err != nil {
-		return seen, err
-	}
-	if seen.Kind != "" && seen.Kind != kind {
-		return seen, fmt.Errorf("it is a %q and not the %s that is to be judged", seen.Kind, kind)
-	}
-	seen.Kind = kind
-	return seen, nil
-}
-
-// described lacks the owners, which only say which sources count.
-func (r restartable) described() policy.Workload {
-	return policy.Workload{
-		Kind: v1alpha1.WorkloadKind(r.Kind), Labels: r.Metadata.Labels,
-		Annotations: r.Metadata.Annotations, PodAnnotations: r.Spec.Template.Metadata.Annotations,
-	}
-}
-
-// stamp is an annotation of the Pod template, nil if it is absent.
-func (r restartable) stamp(annotation string) *string {
-	if value, present := r.Spec.Template.Metadata.Annotations[annotation]; present {
-		return &value
-	}
-	return nil
-}
-
-// stampAnnotation names the annotation by which a write restarts: restartedAt, unless only Rancher's changes.
-func stampAnnotation(old, updated restartable) string {
-	changes := func(annotation string) bool { return !ptr.Equal(old.stamp(annotation), updated.stamp(annotation)) }
-	if changes(registration.RancherAnnotation) && !changes(v1alpha1.RestartedAtAnnotation) {
-		return registration.RancherAnnotation
-	}
-	return v1alpha1.RestartedAtAnnotation
-}
-
 // gather collects the facts that need no API request.
 func (g *guard) gather(ctx context.Context, request admission.Request, old, updated restartable) (write, error) {
-	annotation := stampAnnotation(old, updated)
+	in := placeOf(old, updated)
 	judged := write{
-		old:     old.stamp(annotation),
-		updated: updated.stamp(annotation),
-		own:     g.account != "" && request.UserInfo.Username == g.account,
-		exempt:  g.exempt.cover(request.UserInfo),
+		place: in, old: old.stamp(in), updated: updated.stamp(in),
+		own:    g.account != "" && request.UserInfo.Username == g.account,
+		exempt: g.exempt.cover(request.UserInfo),
 
-		momentary: momentary(updated.stamp(annotation), g.clock.Now()),
+		momentary: momentary(updated.stamp(in), g.clock.Now()),
+	}
+	if in == restartAt { // No revision carries it.
+		judged.timing, judged.historyRead = timingOf(old, updated, g.clock.Now()), true
 	}
 	policies, err := g.scopes.Policies(ctx, request.Namespace)
 	judged.guards = policy.Guards(policies, old.described(), updated.described(), g.clock.Now())

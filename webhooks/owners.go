@@ -9,17 +9,17 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 )
 
-// restoreOwners gives the annotations of the Pod template back to their field managers. The API server makes the writer the owner of
-// the stamp before admission. Flux removes the fields that kubectl owns, and would so restart the workload.
-func restoreOwners(old, updated []metav1.ManagedFieldsEntry) ([]metav1.ManagedFieldsEntry, error) {
-	annotations := fieldpath.NewSet(fieldpath.MakePathOrDie("spec", "template", "metadata", "annotations"))
+// restoreOwners gives the fields under a path back to their field managers. The API server makes the writer the owner of the stamp
+// before admission. Flux removes the fields that kubectl owns, and would so restart the workload.
+func restoreOwners(path []string, old, updated []metav1.ManagedFieldsEntry) ([]metav1.ManagedFieldsEntry, error) {
+	under := fieldpath.NewSet(managedPath(path))
 	var restored []metav1.ManagedFieldsEntry
 	for _, entry := range slices.Concat(old, updated) {
 		if managerIn(restored, entry).FieldsV1 != nil {
 			continue
 		}
 		before, after := fieldsOf(managerIn(old, entry)), fieldsOf(managerIn(updated, entry))
-		owned := after.RecursiveDifference(annotations).Union(before.Difference(before.RecursiveDifference(annotations)))
+		owned := after.RecursiveDifference(under).Union(before.Difference(before.RecursiveDifference(under)))
 		if owned.Empty() {
 			continue
 		}
@@ -34,6 +34,15 @@ func restoreOwners(old, updated []metav1.ManagedFieldsEntry) ([]metav1.ManagedFi
 		restored = append(restored, entry)
 	}
 	return restored, nil
+}
+
+// managedPath is a path of field names, as managed fields spell it.
+func managedPath(names []string) fieldpath.Path {
+	path := make(fieldpath.Path, len(names))
+	for i := range names {
+		path[i].FieldName = &names[i]
+	}
+	return path
 }
 
 // managerIn finds the entry of the same field manager, the zero entry if there is none.

@@ -33,11 +33,11 @@ func (g *guard) recall(ctx context.Context, request admission.Request, change *e
 	}
 	object.SetNamespace(request.Namespace)
 	old, _ := workload.Of(object)
-	known.history, err = g.scopes.Workloads.Inspect(old).Stamps(ctx, change.annotation)
-	if err != nil || change.annotation != v1alpha1.RestartedAtAnnotation || slices.Contains(known.history, change.stamp()) {
+	known.history, err = g.scopes.Workloads.Inspect(old).Stamps(ctx, string(change.place))
+	if err != nil || change.place != v1alpha1.RestartedAtAnnotation || slices.Contains(known.history, change.stamp) {
 		return known, err
 	}
-	if record := displaced.In(object.GetAnnotations()); record.Has(change.stamp()) {
+	if record := displaced.In(object.GetAnnotations()); record.Has(change.stamp) {
 		key, err := g.ledger.Key(ctx)
 		if err != nil {
 			return known, err
@@ -47,8 +47,8 @@ func (g *guard) recall(ctx context.Context, request admission.Request, change *e
 			return known, nil
 		}
 	}
-	if at, likeOwn := workload.StampTime(change.stamp()); likeOwn && change.rolls() {
-		known.issued, err = g.issued(ctx, request.Namespace, change.stamp(), at)
+	if at, likeOwn := workload.StampTime(change.stamp); likeOwn && change.rolls() {
+		known.issued, err = g.issued(ctx, request.Namespace, change.stamp, at)
 	}
 	return known, err
 }

@@ -53,9 +53,9 @@ func (r *redirector) redirect(ctx context.Context, written admission.Request, ch
 	}
 	var warnings []string
 	carried := change.old.GetAnnotations()[wish.Annotation]
-	switch asked := wish.New(written.UserInfo.Username, change.stamp(), r.guard.clock.Now()); {
+	switch asked := wish.New(written.UserInfo.Username, change.stamp, r.guard.clock.Now()); {
 	case present.Spec.TargetRef.UID == uid && asked.Repeats(present):
-		warnings = append(warnings, "this value of "+change.annotation+" was written before, and asks for no further restart")
+		warnings = append(warnings, "this value of "+string(change.place)+" was written before, and asks for no further restart")
 	case !ptr.Deref(written.DryRun, false): // A tool that compares by a dry run would take a wish for drift.
 		key, err := r.guard.ledger.Key(ctx)
 		if err != nil {

@@ -12,7 +12,9 @@ import (
 
 // write is an update of a workload, reduced to what the guard looks at.
 type write struct {
-	// old and updated are the values of the annotation restartedAt before and after, nil if it is absent.
+	place place
+	timing
+	// old and updated are the stamps before and after, nil if there is none.
 	old, updated *string
 	// own is true if KICK is the writer. exempt is true if the writer may restart any workload.
 	own, exempt bool
@@ -32,9 +34,9 @@ type rule string
 
 // The rules, in the order in which they are asked.
 const (
-	// ruleUnchanged: the annotation keeps its value.
+	// ruleUnchanged: the stamp keeps its value.
 	ruleUnchanged rule = "Unchanged"
-	// ruleRemoved: the annotation is removed, as when a manifest without it replaces the workload.
+	// ruleRemoved: the stamp is removed, as when a manifest without it replaces the workload.
 	ruleRemoved rule = "Removed"
 	// ruleOwnAccount: it is KICK's stamp.
 	ruleOwnAccount rule = "OwnAccount"
@@ -42,6 +44,8 @@ const (
 	ruleExempt rule = "Exempt"
 	// ruleNotGuarded: no policy manages the workload, or the guard is Off.
 	ruleNotGuarded rule = "NotGuarded"
+	// ruleEarlier: the restartAt of a Rollout goes back to a date that was due already, as when a manifest holds an old one.
+	ruleEarlier rule = "Earlier"
 	// ruleKnownRevision: a revision of the workload carries the value; this is how a rollback writes.
 	ruleKnownRevision rule = "KnownRevision"
 	// ruleDisplaced: KICK has overwritten the value on this workload, and a manifest that still holds it is applied again.
@@ -52,6 +56,8 @@ const (
 	ruleNewTemplate rule = "NewTemplate"
 	// ruleDeclared: under Redirect, a manifest holds the stamp. Without the stamp the workload would differ from its manifest for good.
 	ruleDeclared rule = "Declared"
+	// ruleScheduled: under Redirect, restartAt lies in the future. KICK would restart sooner than the writer has asked.
+	ruleScheduled rule = "Scheduled"
 	// ruleForeignRestart: none of the above. Somebody restarts a workload that KICK manages.
 	ruleForeignRestart rule = "ForeignRestart"
 )
@@ -76,6 +82,8 @@ type verdict struct {
 	policy policy.Policy
 	// deploy is true if a refused write is more than a restart: it applies a manifest or changes the Pod template.
 	deploy bool
+	// place is where the stamp of a foreign restart stands.
+	place place
 }
 
 // judge applies the rules to an update of a workload.
@@ -92,6 +100,8 @@ func judge(w write) verdict {
 		return verdict{rule: ruleExempt}
 	case !guarded || deciding.Guard == v1alpha1.GuardOff:
 		return verdict{rule: ruleNotGuarded, policy: deciding}
+	case w.earlier:
+		return verdict{rule: ruleEarlier, policy: deciding}
 	case !w.historyRead && !w.momentary:
 		return verdict{effect: readHistory}
 	case slices.Contains(w.history, *w.updated):
@@ -101,7 +111,9 @@ func judge(w write) verdict {
 	case w.issued && w.rolls:
 		return verdict{rule: ruleCopied, policy: deciding}
 	default:
-		return judgeForeign(w, deciding)
+		decision := judgeForeign(w, deciding)
+		decision.place = w.place
+		return decision
 	}
 }
 
@@ -122,6 +134,8 @@ func judgeForeign(w write, deciding policy.Policy) verdict {
 		return verdict{rule: ruleNewTemplate, policy: deciding}
 	case w.declared:
 		return verdict{effect: deny, rule: ruleDeclared, policy: deciding}
+	case w.scheduled:
+		return verdict{effect: deny, rule: ruleScheduled, policy: deciding}
 	default:
 		return verdict{effect: redirect, rule: ruleForeignRestart, policy: deciding}
 	}

@@ -292,14 +292,20 @@ webhooks:
   matchConditions:
   - expression: request.userInfo.username != "system:serviceaccount:{{ include "kick.namespace" . }}:{{ include "kick.serviceAccountName" . }}"
     name: not-by-kick
-  - expression: object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+  - expression: 'object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
+      && (!oldObject.?spec.?restartAt.hasValue() || object.?spec.?restartAt != oldObject.?spec.?restartAt
+      && int(timestamp(object.?spec.?restartAt.value())) != int(timestamp(oldObject.?spec.?restartAt.value()))))
+      : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
-      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])'
     name: restart-written
-  - expression: '!(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
+  - expression: '!(object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
+      && oldObject.?spec.?restartAt.hasValue() && object.?spec.?restartAt != oldObject.?spec.?restartAt
+      && int(timestamp(object.?spec.?restartAt.value())) < int(timestamp(oldObject.?spec.?restartAt.value())))
+      : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue(""))'
+      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")))'
     name: no-rollback
   name: guard.kick.dev
   namespaceSelector:

@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kick-dev/kick/internal/core/feature"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
 
@@ -85,7 +86,7 @@ func conditioned(kind string, hook object) (string, error) {
 	if name == registration.Guard {
 		delete(hook, "failurePolicy")
 	}
-	text, err := marshal(hook)
+	text, err := withRolloutRule(name, hook)
 	if err != nil {
 		return "", err
 	}
@@ -99,6 +100,18 @@ func conditioned(kind string, hook object) (string, error) {
 		someNamespace, `{{ include "kick.namespace" . | quote }}`,
 		"    - "+someExcluded+"\n", "    {{- range .Values.webhook.guard.excludedNamespaces }}\n    - {{ . | quote }}\n    {{- end }}\n",
 	).Replace(text), err
+}
+
+// withRolloutRule writes a webhook. If it judges workloads, a value adds the rule for Argo Rollouts.
+func withRolloutRule(name string, hook object) (string, error) {
+	text, err := marshal(hook)
+	rule := registration.RolloutRule(name)
+	if err != nil || rule == nil {
+		return text, err
+	}
+	const key = "rules:\n"
+	rules, err := marshal(object{"rules": []any{rule}})
+	return strings.Replace(text, "\n"+key, "\n"+key+ifEnabled(feature.ArgoRollouts)+strings.TrimPrefix(rules, key)+"{{- end }}\n", 1), err
 }
 
 // watchedOnly limits a webhook to the namespaces in watchNamespaces.

@@ -50,7 +50,10 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 	case Redirect:
 		return []admissionregistrationv1.MatchCondition{
 			notBy(account),
-			{Name: "stamp-written", Expression: written(v1alpha1.RestartedAtAnnotation) + " || " + written(RancherAnnotation)},
+			{
+				Name:       "stamp-written",
+				Expression: byKind(instantWritten(), written(v1alpha1.RestartedAtAnnotation)+" || "+written(RancherAnnotation)),
+			},
 		}
 	case Sources:
 		return []admissionregistrationv1.MatchCondition{{
@@ -65,7 +68,7 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 // NamespaceSelector keeps the guard out of the excluded namespaces, and out of the namespaces that the cluster and KICK need
 // to recover. It is nil for the webhooks of KICK's own kinds.
 func NamespaceSelector(webhook, ownNamespace string, excluded ...string) *metav1.LabelSelector {
-	if webhook != Guard && webhook != Rollback && webhook != Redirect {
+	if !judgesWorkloads(webhook) {
 		return nil
 	}
 	return &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{
@@ -73,6 +76,10 @@ func NamespaceSelector(webhook, ownNamespace string, excluded ...string) *metav1
 		Operator: metav1.LabelSelectorOpNotIn,
 		Values:   append([]string{metav1.NamespaceSystem, corev1.NamespaceNodeLease, ownNamespace}, excluded...),
 	}}}
+}
+
+func judgesWorkloads(webhook string) bool {
+	return webhook == Guard || webhook == Rollback || webhook == Redirect
 }
 
 func notBy(account string) admissionregistrationv1.MatchCondition {
@@ -132,7 +139,9 @@ func written(key string) string {
 }
 
 func restartWritten() admissionregistrationv1.MatchCondition {
-	return admissionregistrationv1.MatchCondition{Name: "restart-written", Expression: written(v1alpha1.RestartedAtAnnotation)}
+	return admissionregistrationv1.MatchCondition{
+		Name: "restart-written", Expression: byKind(instantWritten(), written(v1alpha1.RestartedAtAnnotation)),
+	}
 }
 
 // rollback matches if an earlier date replaces a later one, as when an old revision comes back. It compares texts, because
@@ -140,8 +149,8 @@ func restartWritten() admissionregistrationv1.MatchCondition {
 func rollback() admissionregistrationv1.MatchCondition {
 	return admissionregistrationv1.MatchCondition{
 		Name: "rollback",
-		Expression: stamp + `.orValue("").endsWith("Z") && ` + formerStamp + `.orValue("").endsWith("Z") && ` +
-			stamp + `.orValue("") < ` + formerStamp + `.orValue("")`,
+		Expression: byKind(instantSetBack(), stamp+`.orValue("").endsWith("Z") && `+formerStamp+`.orValue("").endsWith("Z") && `+
+			stamp+`.orValue("") < `+formerStamp+`.orValue("")`),
 	}
 }
 

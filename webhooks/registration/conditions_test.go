@@ -220,3 +220,34 @@ func TestTheGuardKeepsOutOfTheNamespacesThatBringKICKBack(t *testing.T) {
 		t.Errorf("policies are checked in some namespaces only: %v", selector)
 	}
 }
+
+// The controller of Argo Rollouts rewrites restartAt in its own updates. They must pass while KICK is down.
+func TestARolloutIsJudgedByTheSecondOfItsRestartAt(t *testing.T) {
+	at := func(value string) string { return `{"kind": "Rollout", "spec": {"restartAt": "` + value + `"}}` }
+	const (
+		none     = `{"kind": "Rollout", "spec": {}}`
+		released = `{"kind": "Rollout", "spec": {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": "1"}}}}}`
+		seven    = "2026-12-17T07:00:00Z"
+	)
+	for name, tc := range map[string]struct {
+		old, updated    string
+		guard, rollback bool
+	}{
+		"a first date":                    {none, at(seven), true, false},
+		"a later date":                    {at(seven), at("2026-12-17T07:00:01Z"), true, false},
+		"a later date that sorts earlier": {at(seven), at("2026-12-17T06:00:00-02:00"), true, false},
+		"an earlier date":                 {at(seven), at("2026-12-17T08:00:00+02:00"), false, true},
+		"the same second in UTC":          {at("2026-12-17T09:00:00.9+02:00"), at(seven), false, false},
+		"an unreadable date that stays":   {at("soon"), at("soon"), false, false},
+		"the date removed":                {at(seven), none, false, false},
+		"a stamp on the template":         {none, released, false, false},
+	} {
+		for webhook, want := range map[string]bool{
+			registration.Guard: tc.guard, registration.Rollback: tc.rollback, registration.Redirect: tc.guard || tc.rollback,
+		} {
+			if got := called(t, webhook, "alice", "UPDATE", tc.old, tc.updated); got != want {
+				t.Errorf("%s: %s is called: %t", name, webhook, got)
+			}
+		}
+	}
+}

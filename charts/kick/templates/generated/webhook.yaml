@@ -22,15 +22,28 @@ webhooks:
   matchConditions:
   - expression: request.userInfo.username != "system:serviceaccount:{{ include "kick.namespace" . }}:{{ include "kick.serviceAccountName" . }}"
     name: not-by-kick
-  - expression: object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+  - expression: 'object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
+      && (!oldObject.?spec.?restartAt.hasValue() || object.?spec.?restartAt != oldObject.?spec.?restartAt
+      && int(timestamp(object.?spec.?restartAt.value())) != int(timestamp(oldObject.?spec.?restartAt.value()))))
+      : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"])'
     name: stamp-written
   matchPolicy: Equivalent
   name: redirect.kick.dev
   rules:
+  {{- if (.Values.argoRollouts).enabled }}
+  - apiGroups:
+    - argoproj.io
+    apiVersions:
+    - v1alpha1
+    operations:
+    - UPDATE
+    resources:
+    - rollouts
+  {{- end }}
   - apiGroups:
     - apps
     apiVersions:
@@ -112,18 +125,34 @@ webhooks:
   matchConditions:
   - expression: request.userInfo.username != "system:serviceaccount:{{ include "kick.namespace" . }}:{{ include "kick.serviceAccountName" . }}"
     name: not-by-kick
-  - expression: object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+  - expression: 'object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
+      && (!oldObject.?spec.?restartAt.hasValue() || object.?spec.?restartAt != oldObject.?spec.?restartAt
+      && int(timestamp(object.?spec.?restartAt.value())) != int(timestamp(oldObject.?spec.?restartAt.value()))))
+      : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
-      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])'
     name: restart-written
-  - expression: '!(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
+  - expression: '!(object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
+      && oldObject.?spec.?restartAt.hasValue() && object.?spec.?restartAt != oldObject.?spec.?restartAt
+      && int(timestamp(object.?spec.?restartAt.value())) < int(timestamp(oldObject.?spec.?restartAt.value())))
+      : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue(""))'
+      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")))'
     name: no-rollback
   matchPolicy: Equivalent
   name: guard.kick.dev
   rules:
+  {{- if (.Values.argoRollouts).enabled }}
+  - apiGroups:
+    - argoproj.io
+    apiVersions:
+    - v1alpha1
+    operations:
+    - UPDATE
+    resources:
+    - rollouts
+  {{- end }}
   - apiGroups:
     - apps
     apiVersions:
@@ -241,14 +270,27 @@ webhooks:
   matchConditions:
   - expression: request.userInfo.username != "system:serviceaccount:{{ include "kick.namespace" . }}:{{ include "kick.serviceAccountName" . }}"
     name: not-by-kick
-  - expression: object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
+  - expression: 'object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
+      && oldObject.?spec.?restartAt.hasValue() && object.?spec.?restartAt != oldObject.?spec.?restartAt
+      && int(timestamp(object.?spec.?restartAt.value())) < int(timestamp(oldObject.?spec.?restartAt.value())))
+      : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
+      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue(""))'
     name: rollback
   matchPolicy: Equivalent
   name: rollback.kick.dev
   rules:
+  {{- if (.Values.argoRollouts).enabled }}
+  - apiGroups:
+    - argoproj.io
+    apiVersions:
+    - v1alpha1
+    operations:
+    - UPDATE
+    resources:
+    - rollouts
+  {{- end }}
   - apiGroups:
     - apps
     apiVersions:
