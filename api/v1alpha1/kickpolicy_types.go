@@ -272,7 +272,7 @@ type KickPolicyStatus struct {
 	NextOpenings []Opening `json:"nextOpenings,omitempty"`
 
 	// conditions always holds Ready, Reconciling, Stalled, ScopeExclusive and SelectorsMatch. A policy that has a window with dates
-	// also has ScheduleCurrent.
+	// also has ScheduleCurrent. One that asks for Rollouts or follows CSI also has IntegrationsAvailable.
 	//
 	// +optional
 	// +listType=map

@@ -37,6 +37,8 @@ type Controller struct {
 	Tools  Tools
 	Events *report.Events
 	Now    func() time.Time
+	// Features has to be set before the controller starts.
+	Features []Watched
 
 	// sampled is when the counts of each policy were taken.
 	sampled map[types.NamespacedName]time.Time
@@ -56,6 +58,7 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	r.conditions(ctx, &status, present, parsed, faults)
 	again := r.setOpenings(&status, parsed)
 	result, err := r.count(ctx, &status, present, parsed)
+	r.showFeatures(ctx, &status, present)
 	showMiss(&status)
 	if slices.ContainsFunc(parsed.Schedule.Windows(), func(w schedule.Window) bool { return w.Dates() != "" }) {
 		r.set(&status, present, scheduleCurrent(parsed.Schedule.Over(r.Now())))

@@ -534,7 +534,7 @@ spec:
               conditions:
                 description: |-
                   conditions always holds Ready, Reconciling, Stalled, ScopeExclusive and SelectorsMatch. A policy that has a window with dates
-                  also has ScheduleCurrent.
+                  also has ScheduleCurrent. One that asks for Rollouts or follows CSI also has IntegrationsAvailable.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

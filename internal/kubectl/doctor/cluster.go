@@ -215,18 +215,19 @@ func checkGitOps(ctx context.Context, e *examination) {
 	}
 	tools := []struct {
 		provider v1alpha1.GitOpsProvider
-		groups   []schema.GroupVersion
+		kinds    []schema.GroupVersionResource
 	}{
-		{v1alpha1.ProviderArgoCD, []schema.GroupVersion{{Group: "argoproj.io", Version: "v1alpha1"}}},
-		{v1alpha1.ProviderFlux, []schema.GroupVersion{
-			{Group: "kustomize.toolkit.fluxcd.io", Version: "v1"}, {Group: "helm.toolkit.fluxcd.io", Version: "v2"},
+		{v1alpha1.ProviderArgoCD, []schema.GroupVersionResource{{Group: "argoproj.io", Version: "v1alpha1", Resource: "applications"}}},
+		{v1alpha1.ProviderFlux, []schema.GroupVersionResource{
+			{Group: "kustomize.toolkit.fluxcd.io", Version: "v1", Resource: "kustomizations"},
+			{Group: "helm.toolkit.fluxcd.io", Version: "v2", Resource: "helmreleases"},
 		}},
 	}
 	there := 0
 	for _, tool := range tools {
-		served := slices.ContainsFunc(tool.groups, func(group schema.GroupVersion) bool {
-			_, err := e.Discovery.ServerResourcesForGroupVersion(group.String())
-			return err == nil
+		served := slices.ContainsFunc(tool.kinds, func(kind schema.GroupVersionResource) bool {
+			served, _ := e.serves(kind)
+			return served
 		})
 		if served {
 			there++

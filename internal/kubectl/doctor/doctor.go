@@ -76,6 +76,7 @@ func Examine(ctx context.Context, in Input) []Finding {
 		{"Certificate", checkCertificate},
 		{"Ledger", checkLedger},
 		{"GitOps", checkGitOps},
+		{"Integrations", checkIntegrations},
 		{"Policies", checkPolicies},
 		{"Manifests", checkManifests},
 		{"Requests", checkRequests},

@@ -15,12 +15,18 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// storedPolicies lists the policies of both kinds. The check of the CRDs reports a missing kind of cluster policies.
-func storedPolicies(ctx context.Context, e *examination) (stored []v1alpha1.Policy, listed bool) {
+// policies lists the policies of both kinds. The check of the CRDs reports a missing kind of cluster policies.
+func (e *examination) policies(ctx context.Context) ([]v1alpha1.Policy, error) {
 	stored, err := (&facts.Scopes{Cache: e.Client}).Stored(ctx, metav1.NamespaceAll)
 	if meta.IsNoMatchError(err) || apierrors.IsForbidden(err) {
 		stored, err = (&facts.Scopes{Cache: e.Client, Watched: []string{}}).Stored(ctx, metav1.NamespaceAll)
 	}
+	return stored, err
+}
+
+// storedPolicies lists the policies, and records a failure.
+func storedPolicies(ctx context.Context, e *examination) (stored []v1alpha1.Policy, listed bool) {
+	stored, err := e.policies(ctx)
 	if err != nil {
 		e.failed(err, "the policies of all namespaces")
 	}

@@ -32,6 +32,11 @@ func (r right) String() string {
 	return r.verb + " " + resource
 }
 
+// occasional are the API groups that KICK only needs beside other tools, and for metrics and webhooks.
+var occasional = []string{
+	"argoproj.io", "kustomize.toolkit.fluxcd.io", "helm.toolkit.fluxcd.io", "authentication.k8s.io", "authorization.k8s.io",
+}
+
 // needed returns the rights of the generated roles that every installation needs.
 func needed() ([]right, error) {
 	var rights []right
@@ -48,7 +53,7 @@ func needed() ([]right, error) {
 	if len(rights) == 0 {
 		return nil, fmt.Errorf("the generated roles hold no rule")
 	}
-	return rights, nil
+	return slices.DeleteFunc(rights, func(r right) bool { return slices.Contains(occasional, r.group) }), nil
 }
 
 func rightsOf(rule rbacv1.PolicyRule, own bool) []right {
@@ -57,10 +62,6 @@ func rightsOf(rule rbacv1.PolicyRule, own bool) []right {
 	}
 	var rights []right
 	for _, group := range rule.APIGroups {
-		switch group {
-		case "argoproj.io", "kustomize.toolkit.fluxcd.io", "helm.toolkit.fluxcd.io", "authentication.k8s.io", "authorization.k8s.io":
-			continue // Only with GitOps, and for metrics and webhooks.
-		}
 		for _, resource := range rule.Resources {
 			for _, verb := range rule.Verbs {
 				name, sub, _ := strings.Cut(resource, "/")
@@ -70,6 +71,9 @@ func rightsOf(rule rbacv1.PolicyRule, own bool) []right {
 	}
 	return rights
 }
+
+const rolesRemedy = "helm upgrade --install kick charts/kick, with the values of the installation, brings the roles back; " +
+	"see whether somebody removed a binding"
 
 // checkRights asks the API server whether KICK's service account has the needed rights.
 func checkRights(ctx context.Context, e *examination) {
@@ -82,35 +86,49 @@ func checkRights(ctx context.Context, e *examination) {
 		e.failed(err, "the rights KICK needs")
 		return
 	}
-	namespaces := []string{metav1.NamespaceAll}
-	if watched := e.manager.Watched(); watched != nil {
-		namespaces = watched
+	if e.manager.Watched() != nil {
 		clusterWide := []string{"clusterkickpolicies", "namespaces", "nodes"} // No Role can grant them.
 		rights = slices.DeleteFunc(rights, func(r right) bool { return slices.Contains(clusterWide, r.resource) })
 	}
+	missing, err := e.missing(ctx, rights)
+	if err != nil {
+		e.failed(err, "the rights of "+e.account())
+		return
+	}
+	if len(missing) > 0 {
+		e.found(Problem, rolesRemedy, "%s may not %s", e.account(), strings.Join(missing, ", "))
+		return
+	}
+	e.ok("%s has the %d rights it needs", e.account(), len(rights))
+}
+
+// namespaces lists where KICK works. The empty name stands for all.
+func (e *examination) namespaces() []string {
+	if e.manager != nil && e.manager.Watched() != nil {
+		return e.manager.Watched()
+	}
+	return []string{metav1.NamespaceAll}
+}
+
+// missing names the rights that KICK lacks.
+func (e *examination) missing(ctx context.Context, rights []right) ([]string, error) {
 	var missing []string
 	for _, r := range rights {
-		where := namespaces
+		where := e.namespaces()
 		if r.own {
 			where = []string{e.Namespace}
 		}
 		for _, namespace := range where {
 			allowed, err := e.may(ctx, namespace, r)
 			if err != nil {
-				e.failed(err, "the rights of "+e.account())
-				return
+				return nil, err
 			}
 			if !allowed {
 				missing = append(missing, lacking(r, namespace))
 			}
 		}
 	}
-	if len(missing) > 0 {
-		e.found(Problem, "helm upgrade --install kick charts/kick, with the values of the installation, brings the roles back; "+
-			"see whether somebody removed a binding", "%s may not %s", e.account(), strings.Join(missing, ", "))
-		return
-	}
-	e.ok("%s has the %d rights it needs", e.account(), len(rights))
+	return missing, nil
 }
 
 func lacking(r right, namespace string) string {

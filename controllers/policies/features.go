@@ -1,0 +1,75 @@
+package policies
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/optional"
+	"github.com/kick-dev/kick/internal/core/feature"
+)
+
+// Watched is the cache of a feature's kinds.
+type Watched struct {
+	*feature.Feature
+	Availability func(context.Context) optional.Availability
+}
+
+// WakeAsking queues every policy that asks for a feature.
+func (r *Controller) WakeAsking(ctx context.Context, f *feature.Feature) {
+	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "find the policies that ask for a feature", "feature", f.Switch)
+	}
+	for _, p := range stored {
+		if f.Asked(&p.Terms().Discovery) {
+			r.Wake(client.ObjectKeyFromObject(p))
+		}
+	}
+}
+
+// showFeatures says whether KICK can do what the policy asks of other projects. A lack also goes into the reason of Ready, where
+// kubectl get shows it. The policy stays Ready, because it manages its other kinds and sources.
+func (r *Controller) showFeatures(ctx context.Context, status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy) {
+	asked := slices.DeleteFunc(slices.Clone(r.Features), func(w Watched) bool { return !w.Asked(&present.Terms().Discovery) })
+	if len(asked) == 0 {
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionIntegrationsAvailable)
+		return
+	}
+	condition := integrationsAvailable(ctx, asked)
+	r.set(status, present, condition)
+	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
+	if ready.Reason == v1alpha1.ReasonSucceeded && condition.Status == metav1.ConditionFalse {
+		ready.Reason, ready.Message = condition.Reason, condition.Message
+	}
+}
+
+func integrationsAvailable(ctx context.Context, asked []Watched) metav1.Condition {
+	condition := metav1.Condition{Type: v1alpha1.ConditionIntegrationsAvailable, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAvailable}
+	messages := make([]string, len(asked))
+	for i, w := range asked {
+		switch now := w.Availability(ctx); now.State {
+		case optional.Readable:
+			messages[i] = "KICK follows " + w.Name
+		case optional.Absent:
+			condition.Status, condition.Reason = metav1.ConditionFalse, v1alpha1.ReasonNotInstalled
+			messages[i] = now.Message + ": " + w.HowToInstall()
+		case optional.Forbidden:
+			condition.Status, condition.Reason = metav1.ConditionFalse, v1alpha1.ReasonRightsMissing
+			messages[i] = now.Message + ", which it needs for " + w.Name + ": " + w.HowToGrant()
+		case optional.Pending:
+			if condition.Status == metav1.ConditionTrue {
+				condition.Status, condition.Reason = metav1.ConditionUnknown, v1alpha1.ReasonDiscovering
+			}
+			messages[i] = now.Message
+		}
+	}
+	condition.Message = strings.Join(messages, "; ")
+	return condition
+}

@@ -1,0 +1,81 @@
+package doctor_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/feature"
+	"github.com/kick-dev/kick/internal/kubectl/doctor"
+)
+
+func TestTheDoctorNamesWhatAnIntegrationLacks(t *testing.T) {
+	type step func(*fakeCluster)
+	installed := func(f *feature.Feature) step {
+		return func(h *fakeCluster) {
+			h.resources = append(h.resources, &metav1.APIResourceList{
+				GroupVersion: f.Resource.GroupVersion().String(), APIResources: []metav1.APIResource{{Name: f.Resource.Resource}},
+			})
+		}
+	}
+	denied := func(right string) step { return func(h *fakeCluster) { h.denied[right] = true } }
+	rolloutIn := func(namespace string) step {
+		return func(h *fakeCluster) {
+			rollout := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout"}}
+			h.objects = append(h.objects, named(rollout, namespace, "web"))
+		}
+	}
+	argo, csi := installed(feature.ArgoRollouts), installed(feature.SecretsStoreCSI)
+	asksRollouts := func(h *fakeCluster) {
+		get[*v1alpha1.KickPolicy](h).Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
+	}
+	followsCSI := func(h *fakeCluster) {
+		get[*v1alpha1.KickPolicy](h).Spec.Discovery.SecretsStoreCSI = v1alpha1.SourcesFollow
+	}
+	asksArgoCD := func(h *fakeCluster) { get[*v1alpha1.KickPolicy](h).Spec.GitOps.Provider = v1alpha1.ProviderArgoCD }
+	for name, tc := range map[string]struct {
+		steps []step
+		sick  bool
+		says  []string // none for no finding
+	}{
+		"installed, and not asked for": {[]step{argo, csi, denied("patch rollouts")}, false, nil},
+		"all there":                    {[]step{argo, asksRollouts, rolloutIn("shop")}, false, []string{"shop/web: served"}},
+		"no CRD":                       {[]step{asksRollouts}, true, []string{"does not serve rollouts.argoproj.io", "install Argo Rollouts"}},
+		"no right to patch": {
+			[]step{argo, asksRollouts, denied("patch rollouts")}, true, []string{"patch rollouts.argoproj.io", "argoRollouts.enabled"},
+		},
+		"no right to the statuses": {
+			[]step{csi, followsCSI, denied("watch secretproviderclasspodstatuses")}, true, []string{"secretsStoreCSI.enabled"},
+		},
+		"no right to see Rollouts": {[]step{argo, denied("list rollouts")}, true, []string{"workloadRef", "list rollouts"}},
+		"Rollouts out of reach": {
+			[]step{argo, asksRollouts, rolloutIn("shop"), rolloutIn("bank")}, false, []string{"these Rollouts: bank/web ", "discovery.kinds"},
+		},
+		"Argo Rollouts are not Argo CD": {[]step{argo, asksArgoCD}, true, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := healthy(t)
+			for _, do := range tc.steps {
+				do(h)
+			}
+			findings, said := doctor.Examine(t.Context(), h.input(t)), ""
+			for _, finding := range findings {
+				if finding.Check == "Integrations" {
+					said += fmt.Sprintln(finding.Detail, finding.Remedy)
+				}
+			}
+			if doctor.HasProblem(findings) != tc.sick || tc.says == nil && said != "" {
+				t.Errorf("findings: %+v", findings)
+			}
+			for _, text := range tc.says {
+				if !strings.Contains(said, text) {
+					t.Errorf("does not say %q: %s", text, said)
+				}
+			}
+		})
+	}
+}
