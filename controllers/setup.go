@@ -22,6 +22,7 @@ import (
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/cluster/budget"
+	"github.com/kick-dev/kick/internal/cluster/csi"
 	"github.com/kick-dev/kick/internal/cluster/departure"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
@@ -91,6 +92,7 @@ type Cluster struct {
 		policies.Tools
 	}
 	Budgets facts.Budgets
+	Mounts  facts.Mounts
 	// Departures wakes a workload when an old Pod is gone.
 	Departures restarts.Departures
 	Recorder   events.EventRecorder
@@ -138,13 +140,15 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		return fmt.Errorf("set up the client for Pods that shut down: %w", err)
 	}
 	departures := departure.NewWatcher(metadataClient, clock.RealClock{})
+	mounts := csi.NewCache(optionalKinds, options.WatchNamespaces, options.Clock.Now)
 	c, err := New(Cluster{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, Departures: departures,
-		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{},
+		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{}, Mounts: mounts,
 	}, options)
 	if err != nil {
 		return err
 	}
+	mounts.Wanted, mounts.Changed = c.followsCSI, c.wakeMounting
 	budgets.Changed = c.restarts.WakeUnder
 	owners.Wanted = c.policies.WantedProviders
 	owners.Changed = func(_ context.Context, keys []workload.Key) { c.restarts.Wake(keys...) }
@@ -176,7 +180,7 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 	c := &Controllers{Ledger: store, Flusher: ledger.NewFlusher(store, cluster.Clock)}
 	c.restarts = restarts.New(restarts.Config{
 		Client: cluster.Client, Ledger: store, Clock: options.Clock, MaxConcurrent: options.MaxConcurrentRestarts, Workers: options.Workers,
-		Gatherer: &facts.Gatherer{Scopes: scopes, Owners: cluster.Owners, Now: now, Local: cluster.Clock, Since: now()},
+		Gatherer: &facts.Gatherer{Scopes: scopes, Owners: cluster.Owners, Mounts: cluster.Mounts, Now: now, Local: cluster.Clock, Since: now()},
 		Settings: request.Settings{
 			TTL: options.RequestTTL, HistoryTTL: options.HistoryTTL, OverrideUnchecked: options.OverrideUnchecked,
 		},

@@ -117,6 +117,8 @@ const (
 	ReasonNeverOpens = "NeverOpens"
 	// ReasonQuietPeriod (WaitingForGate): KICK waits for further changes, to cover them with one restart.
 	ReasonQuietPeriod = "QuietPeriod"
+	// ReasonVersionsKeepChanging (WaitingForGate): the versions of a SecretProviderClass changed right after each of two restarts.
+	ReasonVersionsKeepChanging = "VersionsKeepChanging"
 	// ReasonDisruptionBudget (WaitingForGate): a PodDisruptionBudget of the workload has no room, because Pods are missing.
 	ReasonDisruptionBudget = "DisruptionBudget"
 	// ReasonDowntime (WaitingForGate): no Pod of an Argo Rollout would serve during the restart, and a policy does not accept that.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,6 +25,8 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/csi"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/report"
@@ -145,7 +148,7 @@ func (p *pass) requestIfStale(ctx context.Context) error {
 	}
 	for {
 		switch found := assess.Of(nil, &g.Facts, p.Settings.TTL, p.Clock.Now()); {
-		case !found.Stage.Ended():
+		case !found.Stage.Ended(), rotatedMidway(&g.Facts):
 			return p.Ensure(ctx, g.Workload, 0)
 		case found.Need == assess.NeedNothing:
 			g.Note(found.Found)
@@ -156,6 +159,12 @@ func (p *pass) requestIfStale(ctx context.Context) error {
 			}
 		}
 	}
+}
+
+// rotatedMidway reports whether the Secrets Store CSI driver has made Pods stale during a rollout. Nothing else gives the workload its
+// request before that rollout is complete, which may be never.
+func rotatedMidway(gathered *assess.Facts) bool {
+	return !gathered.Evidence.Rollout.Complete && slices.ContainsFunc(gathered.Mounts, func(f csi.Finding) bool { return len(f.Stale) > 0 })
 }
 
 // advance takes a request one step further: decide, store, act.
@@ -181,6 +190,7 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 	p.slots.settle(key, step.Claim, &step.Status)
 	if len(step.Awaited) > 0 {
 		p.followers.follow(key, step.Awaited)
+		step.RecheckAt = instant.Earliest(step.RecheckAt, p.gathering.ExpectsUntil)
 	}
 	if step.Departing != "" {
 		pod := types.NamespacedName{Namespace: key.Namespace, Name: step.Departing}

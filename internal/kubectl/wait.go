@@ -18,6 +18,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/csi"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -183,7 +184,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	if !gathered.Evidence.PodsRead || !gathered.Evidence.RevisionRead {
 		return checkResult{}, fmt.Errorf("cannot check whether Pods carry the changes: %s", strings.Join(input.Unseen, "; "))
 	}
-	if missing, err := w.learnChanges(ctx, target); missing != "" || err != nil {
+	if missing, err := w.learnChanges(ctx, target, gathered.Mounts); missing != "" || err != nil {
 		return checkResult{line: missing}, err
 	}
 	if w.followManual(target, input); w.redirected {
@@ -201,7 +202,7 @@ func (w *waiter) followManual(target *workload.Workload, input explain.Input) {
 }
 
 // learnChanges sets the awaited changes once KICK has read the awaited versions. Until then it says what is missing.
-func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload) (missing string, err error) {
+func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload, mounts []csi.Finding) (missing string, err error) {
 	if w.awaited != nil {
 		return "", nil
 	}
@@ -225,6 +226,11 @@ func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload) (m
 		}
 	}
 	w.awaited = facts.ObservedIn(readings)
+	for _, mount := range mounts {
+		if !mount.ChangedAt.IsZero() {
+			w.awaited.Changes[mount.Class.Source] = mount.ChangedAt
+		}
+	}
 	return "", nil
 }
 

@@ -27,6 +27,8 @@ type Owners interface {
 type Gatherer struct {
 	Scopes *Scopes
 	Owners Owners
+	// Mounts is asked only for workloads whose policies follow the Secrets Store CSI driver.
+	Mounts Mounts
 	// Now is the API server's time.
 	Now func() time.Time
 	// Local is the clock of the sightings. Only gatherings that use ForRequest need it.
@@ -46,10 +48,15 @@ type Gathering struct {
 	// Sighting and Notes may be set before the first facts are gathered.
 	Sighting Sighting
 	Notes    Notes
+	// Request is the status of the workload's request, nil for none. ForRequest sets it.
+	Request *v1alpha1.KickRequestStatus
+	// ExpectsUntil is when AskPeers stops expecting a rotation to reach a peer, zero if it expects none.
+	ExpectsUntil time.Time
 
 	// trustsCache is true if a restart can be decided on the cached workload. The stamp is then bound to the cached version.
 	trustsCache bool
 	inspection  *workload.Inspection
+	mounted     mounted
 }
 
 // Begin starts a gathering. Refresh or ForRequest has to follow.
@@ -80,11 +87,15 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 		g.Facts.Evidence.Revision, g.Facts.Evidence.RevisionRead = g.Notes.revision, true
 	}
 	g.inspection = g.Scopes.Workloads.Inspect(g.Workload)
-	return g.observeSources(ctx)
+	if err := g.observeSources(ctx); err != nil {
+		return err
+	}
+	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx))
 }
 
 // ForRequest is Refresh for a decision that may lead to a stamp.
 func (g *Gathering) ForRequest(ctx context.Context, present *v1alpha1.KickRequest) error {
+	g.Request = &present.Status
 	if err := g.Refresh(ctx); err != nil {
 		return err
 	}
@@ -122,12 +133,7 @@ func (g *Gathering) Supply(ctx context.Context, need assess.Need) (err error) {
 		g.Notes.generation, g.Notes.revision = g.Workload.Generation(), evidence.Revision
 	case assess.NeedPods:
 		// A lagging list is quicker and can show that a Pod is stale. The decision asks again before it calls all Pods fresh.
-		list := g.inspection.Pods
-		if evidence.PodsLate = !evidence.PodsRead && g.rested() > 0; evidence.PodsLate {
-			list = g.inspection.LatePods
-		}
-		evidence.Pods, err = list(ctx)
-		evidence.PodsRead = err == nil
+		err = g.supplyPods(ctx, !evidence.PodsRead && g.rested() > 0)
 	case assess.NeedStragglers:
 		g.Facts.Stragglers, err = g.inspection.Stragglers(ctx, evidence.Revision)
 	case assess.NeedObstacle:
@@ -141,6 +147,18 @@ func (g *Gathering) Supply(ctx context.Context, need assess.Need) (err error) {
 		err = g.supplyKeys(ctx)
 	case assess.NeedNothing, assess.NeedRoom, assess.NeedPeers:
 	}
+	return err
+}
+
+// supplyPods lists the Pods, from the API server's cache if late is true.
+func (g *Gathering) supplyPods(ctx context.Context, late bool) (err error) {
+	evidence, list := &g.Facts.Evidence, g.inspection.Pods
+	if evidence.PodsLate = late; late {
+		list = g.inspection.LatePods
+	}
+	evidence.Pods, err = list(ctx)
+	evidence.PodsRead, g.mounted.pods = err == nil, g.inspection.Listed
+	g.judgeMounts()
 	return err
 }
 
@@ -170,6 +188,9 @@ func (g *Gathering) supplyLive(ctx context.Context) error {
 		return err
 	}
 	if sameSpec {
+		if anew := g.Facts.Evidence; anew.PodsRead { // The rotations were judged on these Pods.
+			evidence.Pods, evidence.PodsRead, evidence.PodsLate = anew.Pods, true, false
+		}
 		evidence.Rollout = live.Rollout()
 		g.Facts.Evidence = evidence
 	} else {

@@ -26,7 +26,18 @@ func (g *Gathering) AskPeers(ctx context.Context, requests Requests) (err error)
 		return err
 	}
 	for _, name := range g.Facts.Changes.Newest() {
+		if name.Kind == v1alpha1.SecretProviderClass {
+			continue
+		}
 		if peers.Of[name], err = g.shared(ctx, source.Key{Namespace: self.Namespace, Source: name}, around); err != nil {
+			return err
+		}
+	}
+	for _, mount := range g.Facts.Mounts {
+		if mount.ChangedAt.IsZero() {
+			continue
+		}
+		if peers.Of[mount.Class.Source], err = g.sharedClass(ctx, mount, around); err != nil {
 			return err
 		}
 	}

@@ -24,6 +24,8 @@ type Inspection struct {
 	listed      bool
 	// PodsVersion is the version of the last list of the workload's Pods.
 	PodsVersion string
+	// Listed are the Pods behind the last answer of Pods or LatePods.
+	Listed []corev1.Pod
 }
 
 // Inspect begins an inspection.
@@ -87,6 +89,7 @@ func (i *Inspection) pods(ctx context.Context, options ...client.ListOption) ([]
 	if err != nil {
 		return nil, err
 	}
+	i.Listed = owned
 	var pods []freshness.Pod
 	for j := range owned {
 		if pod, runs := freshness.PodOf(&owned[j]); runs {

@@ -53,13 +53,15 @@ type Exceptions struct {
 	Overdue []string
 	// Reborn are the sources of which a kubelet may serve the copy of an immutable predecessor.
 	Reborn []deps.Source
+	// Doubts say for which classes of the Secrets Store CSI driver a rotation could go unnoticed.
+	Doubts []string
 	// Unready are the Pods that are not ready, through no fault of the restart. None of them is old.
 	Unready []string
 }
 
 // Any reports whether some Pod may run with old content.
 func (e Exceptions) Any() bool {
-	return e.Partition || len(e.SilentNodes)+len(e.Overdue)+len(e.Reborn) > 0
+	return e.Partition || len(e.SilentNodes)+len(e.Overdue)+len(e.Reborn)+len(e.Doubts) > 0
 }
 
 // Caveat says why no Pod provably carries the reborn sources, empty if there is none.
@@ -89,6 +91,9 @@ func (a Assessment) claim() string {
 	}
 	if caveat := a.Except.Caveat(); caveat != "" {
 		return endings[a.Ending].done + ", but " + caveat
+	}
+	if doubts := a.Except.Doubts; len(doubts) > 0 {
+		return endings[a.Ending].done + ", but " + strings.Join(doubts, "; ")
 	}
 	var which, overdue string
 	if a.Except.Partition {

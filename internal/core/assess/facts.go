@@ -5,6 +5,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/csi"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -26,6 +27,10 @@ type Facts struct {
 	// References are the sources that the Pod template names.
 	References []deps.Reference
 	Observed
+	// Mounts are the judgements of the classes of the Secrets Store CSI driver. Changes and the Pods' fetches include their rotations.
+	Mounts []csi.Finding
+	// Regressed holds the Secrets of that driver that have gone back to older content.
+	Regressed map[deps.Source]bool
 	// Manual is the restart that a person asked for, nil for none.
 	Manual *v1alpha1.ManualRestart
 	// Proceed is a person's word on the workload as a canary, nil for none. Target then names the workload, such as deployment/web.

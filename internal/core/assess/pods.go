@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/csi"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
@@ -133,6 +134,7 @@ func replacedAt(s *subject) time.Time {
 func withLeftovers(a Assessment, changes freshness.Changes, ending Ending) Assessment {
 	s := a.subject
 	a.Ending, a.Except = ending, Exceptions{Reborn: s.facts.Reborn, SilentNodes: s.silentNodes, Unready: s.unready}
+	a.Except.Doubts = csi.Doubts(s.facts.Mounts)
 	a.Except.Partition = s.Rollout.Partial && freshness.JudgePods(changes, s.evidence).Outcome != freshness.Fresh
 	lingering := freshness.Lingering(changes, s.evidence)
 	if len(lingering) == 0 {

@@ -27,6 +27,8 @@ type Consumer struct {
 	// Reference is its use of the source, and ChangedAt the last change that counts for it.
 	Reference deps.Reference
 	ChangedAt time.Time
+	// OwnDate is the date under which its request knows the change. It is zero if the source has one date for all consumers.
+	OwnDate time.Time
 }
 
 // Foreseen returns the consumer as it would be if all consumers were free to restart. It returns false if the consumer takes no part.

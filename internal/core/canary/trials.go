@@ -1,6 +1,7 @@
 package canary
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -53,7 +54,8 @@ func (p *Peers) Place(q Question) Verdict {
 			for _, field := range shared.fields(q) {
 				trial := Trial{Source: source, AtOnce: q.Scope.Canaries()}
 				for _, consumer := range field.ableToTry(at) {
-					trial.Peers = append(trial.Peers, consumer.peer(freshness.Changes{source: at}, consumer.ID == p.Self, q))
+					change := freshness.Changes{source: cmp.Or(consumer.OwnDate, at)}
+					trial.Peers = append(trial.Peers, consumer.peer(change, consumer.ID == p.Self, q))
 				}
 				trials = append(trials, trial)
 			}
@@ -124,7 +126,7 @@ func (p *Peers) Proceeded(q Question) (passages []v1alpha1.CanaryPassage) {
 	}
 	for _, source := range q.Brings.Newest() {
 		for _, c := range p.Of[source].Consumers {
-			if c.ID == p.Self || c.tryOf(freshness.Changes{source: q.Brings[source]}) == nil || !q.waives(c.Request) {
+			if c.ID == p.Self || c.tryOf(freshness.Changes{source: cmp.Or(c.OwnDate, q.Brings[source])}) == nil || !q.waives(c.Request) {
 				continue
 			}
 			word := c.Request.Spec.Proceed

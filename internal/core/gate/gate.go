@@ -9,6 +9,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -31,6 +33,11 @@ type Input struct {
 	Last Restart
 	// Writers names the field managers that write the changed sources.
 	Writers string
+	// Brings are the changes that the restart would bring, and History the restarts before it, newest first.
+	Brings  freshness.Changes
+	History []v1alpha1.RestartRecord
+	// Regressed holds the Secrets of the Secrets Store CSI driver that have gone back to older content.
+	Regressed map[deps.Source]bool
 
 	// Stale is true once Pods are known to be stale. Some checks apply only then.
 	Stale bool

@@ -75,6 +75,9 @@ func minInterval(input Input) *Block {
 // quiet waits for a pause in the changes, so that related changes cause one restart. MaxQuiet bounds the wait. A manual
 // restart does not wait.
 func quiet(input Input) *Block {
+	if block := unsteady(input); block != nil && !input.Manual {
+		return block
+	}
 	period, most := input.Scope.Quiet()
 	if period == 0 || input.Latest.IsZero() || input.Manual {
 		return nil

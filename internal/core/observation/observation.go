@@ -64,6 +64,8 @@ type Sight struct {
 	// Vital names the keys that make the content of such a Secret, nil for all.
 	Vital     []string
 	Immutable bool
+	// Synced is true for a Secret of the Secrets Store CSI driver, whose writes mostly keep the content.
+	Synced bool
 	// CertificateEndsAt is the end of the certificate under tls.crt, zero for none.
 	CertificateEndsAt time.Time
 }
@@ -117,7 +119,7 @@ func (r *Record) replacedImmutable(sight Sight, next Record, result Result) bool
 
 func compare(record *Record, sight Sight, now time.Time) (Record, Result) {
 	if record == nil {
-		return baseline(sight), Baseline
+		return firstSight(sight), Baseline
 	}
 	if known := *record; known.LastWrite.After(now.Add(implausible)) {
 		known.LastWrite = time.Time{}
@@ -146,6 +148,17 @@ func compare(record *Record, sight Sight, now time.Time) (Record, Result) {
 	default:
 		return next, MetaOnly
 	}
+}
+
+// firstSight dates a synced Secret by its creation. Its last write is never older than minutes, and would restart every consumer.
+func firstSight(sight Sight) Record {
+	written := sight.LastWrite
+	if sight.Synced {
+		sight.LastWrite = sight.CreatedAt
+	}
+	record := baseline(sight)
+	record.LastWrite = written
+	return record
 }
 
 func baseline(sight Sight) Record {

@@ -3,8 +3,11 @@ package request
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
@@ -32,6 +35,9 @@ func (r restart) gateInput() gate.Input {
 		Manual: r.Wish != nil, Override: r.override, ClusterOverride: r.override && r.Wish.ClusterOverride, Stale: len(r.Brings) > 0,
 		Missing: facts.Missing, Full: facts.Room.Full, Owners: facts.Owners, Release: facts.Release, Failing: r.HoldsUpHelm,
 	}
+	if input.Brings, input.History = r.Brings, r.pastRestarts(); !r.Urgent { // Older content may be the cure of failing Pods.
+		input.Regressed = facts.Regressed
+	}
 	input.Canaries = facts.Peers.Place(r.question())
 	if facts.Budgets.PodsRead {
 		input.Budget = disruption.Hold(facts.Budgets.Selecting, r.Rollout, r.Brings.Newest())
@@ -40,6 +46,17 @@ func (r restart) gateInput() gate.Input {
 		input.CertificateEndsAt = r.Certificate.EndsAt.Time
 	}
 	return input
+}
+
+// pastRestarts is the history after this decision. The last restart may have ended only now, with its new Pods stale already.
+func (r restart) pastRestarts() []v1alpha1.RestartRecord {
+	past := r.before.History
+	if len(past) == 0 || past[0].Result != "" || r.Stamp != assess.OnTemplate || !r.Rollout.Complete {
+		return past
+	}
+	past = slices.Clone(past)
+	past[0].Result, past[0].EndedAt = v1alpha1.ReasonSucceeded, new(metav1.NewMicroTime(r.now))
+	return past
 }
 
 // question is what the restart brings to the trials of its changes.

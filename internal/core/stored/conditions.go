@@ -34,4 +34,6 @@ var needsPerson = map[string]bool{
 	v1alpha1.ReasonMultipleOwners:      true,
 	v1alpha1.ReasonProviderUnavailable: true,
 	v1alpha1.ReasonProjectUnknown:      true,
+
+	v1alpha1.ReasonVersionsKeepChanging: true,
 }

@@ -78,6 +78,8 @@ var (
 			v1alpha1.ReasonDisruptionBudget:   Blocked,
 			v1alpha1.ReasonCanaryFailed:       Blocked,
 			v1alpha1.ReasonConfigurationError: Blocked,
+
+			v1alpha1.ReasonVersionsKeepChanging: Blocked,
 		},
 		AwaitingRollout: {v1alpha1.ReasonPaused: AwaitingResume},
 		Stamping: {

@@ -11,12 +11,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/csi"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
@@ -40,6 +42,7 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	if err != nil {
 		return explain.Input{}, err
 	}
+	noteMounts(&gathered, sources.bySource)
 	blind := r.noteMissingLedger(gathered, known.fromRequest)
 	return explain.Input{
 		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
@@ -62,12 +65,13 @@ func (r *factReader) note(format string, args ...any) {
 
 func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Facts, error) {
 	gatherer := &facts.Gatherer{Scopes: scopes, Owners: r.owners, Now: r.cluster.Now}
+	gatherer.Mounts = csi.Reader{Client: r.cluster.Client, Now: r.cluster.Now}
 	g := gatherer.Begin(r.target)
 	if r.request != nil {
 		g.Facts.RequestGeneration, g.Facts.Manual = r.request.Generation, r.request.Spec.Manual
-		g.Facts.Denied = r.denied()
+		g.Facts.Denied, g.Request = r.denied(), &r.request.Status
 	}
-	if err := cmp.Or(g.Refresh(ctx), g.AskBudgets(ctx), r.askRelease(ctx, g), r.askKeys(ctx, g)); err != nil {
+	if err := cmp.Or(refresh(ctx, g), g.AskBudgets(ctx), r.askRelease(ctx, g), r.askKeys(ctx, g)); err != nil {
 		return assess.Facts{}, err
 	}
 	g.Facts.Live, g.Facts.Writes, g.Facts.Hazard = true, r.target.Writes(), r.target.Manifest().Hazard()
@@ -94,6 +98,31 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 	}
 	err := r.askOthers(ctx, g)
 	return g.Facts, err
+}
+
+// refresh takes the first facts. The Pods may be among them, and read notes later if the user may not list them.
+func refresh(ctx context.Context, g *facts.Gathering) error {
+	err := g.Refresh(ctx)
+	if apierrors.IsForbidden(err) && len(g.Facts.Mounts) > 0 {
+		return nil
+	}
+	return err
+}
+
+// noteMounts says for each class of the Secrets Store CSI driver what the statuses of the Pods show.
+func noteMounts(gathered *assess.Facts, states map[deps.Source]explain.SourceState) {
+	for _, mount := range gathered.Mounts {
+		state := explain.SourceState{Standing: explain.Counts, Detail: "no Pod's files have changed since its containers started"}
+		switch {
+		case len(mount.Stale) > 0:
+			state.Detail = "the files have changed under " + words.Some(mount.Stale)
+		case mount.Doubt != "":
+			state = explain.SourceState{Standing: explain.Unseen, Detail: "KICK cannot tell whether it has rotated: " + mount.Doubt}
+		case !gathered.Evidence.PodsRead:
+			state = explain.SourceState{Standing: explain.Unseen, Detail: "only the Pods show its rotations"}
+		}
+		states[mount.Class.Source] = state
+	}
 }
 
 // askRelease reads the Helm release. A user who may not list its records goes by the request. A preview leaves out this passing wait.

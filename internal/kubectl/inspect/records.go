@@ -97,6 +97,7 @@ func (r *records) firstSight(key source.Key) *observation.Record {
 	}
 	record, _ := observation.Observe(nil, observation.Sight{
 		ResourceVersion: metadata.ResourceVersion, LastWrite: source.LastWrite(metadata), CreatedAt: metadata.CreationTimestamp.Time,
+		Synced: observation.Synced(metadata.Labels),
 	}, r.cluster.Now())
 	return &record
 }

@@ -1,0 +1,142 @@
+// Package csi reads the statuses of the Secrets Store CSI driver. It digests their versions at once, and never keeps them.
+package csi
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"hash/maphash"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/cluster/intern"
+	"github.com/kick-dev/kick/internal/cluster/optional"
+	"github.com/kick-dev/kick/internal/core/csi"
+	"github.com/kick-dev/kick/internal/core/instant"
+)
+
+var (
+	api      = schema.GroupVersion{Group: "secrets-store.csi.x-k8s.io", Version: "v1"}
+	resource = api.WithResource("secretproviderclasspodstatuses")
+	// seed keys the digests of versions. They never leave this process.
+	seed = maphash.MakeSeed()
+)
+
+// Cache follows the statuses for the manager. Its functions have to be set before the watcher starts.
+type Cache struct {
+	// Wanted reports whether some policy follows the driver.
+	Wanted func(context.Context) (bool, error)
+	// Changed is called when Pods of a class have to be judged again. Empty names stand for all namespaces and classes.
+	Changed func(ctx context.Context, namespace, class string)
+
+	watch *optional.Watch
+}
+
+// NewCache returns a cache that asks for nothing until it is wanted. Nil namespaces stand for all. Now is the API server's time.
+func NewCache(watcher *optional.Watcher, namespaces []string, now func() time.Time) *Cache {
+	c := &Cache{}
+	c.watch = watcher.Add(optional.Kind{
+		Resource: resource, Namespaces: namespaces, Changed: c.changed,
+		Reduce: func(object *unstructured.Unstructured) any {
+			before, _ := c.watch.Get(object.GetNamespace(), object.GetName()).(*csi.Status)
+			return new(statusOf(before, object, now()))
+		},
+		Wanted: func(ctx context.Context) (bool, error) { return c.Wanted(ctx) },
+		Turned: func(ctx context.Context) { c.Changed(ctx, "", "") },
+	})
+	return c
+}
+
+// changed passes on rotations. The other writes come and go with Pods, which the status of their workload shows.
+func (c *Cache) changed(ctx context.Context, before, after any) {
+	old, _ := before.(*csi.Status)
+	if next, exists := after.(*csi.Status); exists && !next.RotatedAt.IsZero() &&
+		(old == nil || old.Versions != next.Versions || old.Pod != next.Pod) {
+		c.Changed(ctx, next.Namespace, next.Class)
+	}
+}
+
+// In returns the statuses of a namespace.
+func (c *Cache) In(ctx context.Context, namespace string) (csi.Report, error) {
+	report := csi.Report{Watched: true}
+	if availability := c.watch.Settle(ctx); availability.State != optional.Readable {
+		report.Unreadable = availability.Message
+		return report, nil
+	}
+	for _, status := range c.watch.In(namespace) {
+		report.Statuses = append(report.Statuses, *status.(*csi.Status))
+	}
+	return report, nil
+}
+
+// Reader lists the statuses with the rights of a user.
+type Reader struct {
+	Client client.Reader
+	// Now is the API server's time.
+	Now func() time.Time
+}
+
+// In returns the statuses of a namespace.
+func (r Reader) In(ctx context.Context, namespace string) (report csi.Report, err error) {
+	var list unstructured.UnstructuredList
+	list.SetGroupVersionKind(api.WithKind("SecretProviderClassPodStatusList"))
+	switch err := r.Client.List(ctx, &list, client.InNamespace(namespace)); {
+	case apierrors.IsForbidden(err):
+		report.Unreadable = fmt.Sprintf("you may not list %s", resource.GroupResource())
+	case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
+		report.Unreadable = fmt.Sprintf("the API server does not serve %s", resource.GroupResource())
+	case err != nil:
+		return report, fmt.Errorf("list %s: %w", resource.GroupResource(), err)
+	}
+	for i := range list.Items {
+		report.Statuses = append(report.Statuses, statusOf(nil, &list.Items[i], r.Now()))
+	}
+	return report, nil
+}
+
+// statusOf reduces an object. A malformed one belongs to no Pod, or has no versions.
+func statusOf(before *csi.Status, object *unstructured.Unstructured, now time.Time) csi.Status {
+	class, _, _ := unstructured.NestedString(object.Object, "status", "secretProviderClassName")
+	status := csi.Status{
+		Namespace: intern.String(object.GetNamespace()), Class: intern.String(class),
+		UID: object.GetUID(), Generation: object.GetGeneration(), CreatedAt: object.GetCreationTimestamp().Time,
+	}
+	for _, owner := range object.GetOwnerReferences() {
+		if owner.Kind == "Pod" {
+			status.Pod = owner.UID
+		}
+	}
+	entries, _, _ := unstructured.NestedSlice(object.Object, "status", "objects")
+	status.Unversioned = len(entries) == 0
+	for _, entry := range entries {
+		fields, _ := entry.(map[string]any)
+		id, _ := fields["id"].(string)
+		if version, _ := fields["version"].(string); version == "" {
+			status.Unversioned = true
+		} else {
+			status.Versions += maphash.Comparable(seed, [2]string{id, version}) // A sum ignores the order.
+		}
+	}
+	return csi.Seen(before, status, writtenAt(object, now))
+}
+
+// writtenAt returns when the field status was last written: now, if the API server has not dated that.
+func writtenAt(object *unstructured.Unstructured, now time.Time) (at time.Time) {
+	for _, entry := range object.GetManagedFields() {
+		var owned struct {
+			Status *struct{} `json:"f:status"`
+		}
+		if entry.Time != nil && entry.FieldsV1 != nil && json.Unmarshal(entry.FieldsV1.GetRawBytes(), &owned) == nil && owned.Status != nil {
+			at = instant.Latest(at, entry.Time.Time)
+		}
+	}
+	if at.IsZero() {
+		return now.Truncate(time.Second)
+	}
+	return at
+}

@@ -1,0 +1,220 @@
+package csi_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/csi"
+	"github.com/kick-dev/kick/internal/core/freshness"
+)
+
+var vault = csi.Source("vault")
+
+// at is an instant of the stories below, in seconds.
+func at(seconds int) time.Time { return time.Date(2026, 8, 6, 8, 0, seconds, 0, time.UTC) }
+
+// pod mounts the class in each of the volumes. It came to its node at a second, and its container started at another.
+func pod(name string, came, started int, volumes ...string) corev1.Pod {
+	p := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(at(came))}}
+	p.Spec.NodeName, p.Spec.Containers = "node", []corev1.Container{{Name: "app"}}
+	for _, volume := range append(volumes, "secrets") {
+		source := &corev1.CSIVolumeSource{VolumeAttributes: map[string]string{"secretProviderClass": vault.Name}}
+		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{CSI: source}})
+		p.Spec.Containers[0].VolumeMounts = append(p.Spec.Containers[0].VolumeMounts, corev1.VolumeMount{Name: volume})
+	}
+	running := &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(at(started))}
+	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: corev1.ContainerState{Running: running}}}
+	return p
+}
+
+func mounted(pod string, versions uint64) csi.Status {
+	return csi.Status{Class: vault.Name, UID: "status", Pod: types.UID(pod), Generation: 1, CreatedAt: at(0), Versions: versions}
+}
+
+func rotated(pod string, versions uint64, second int) csi.Status {
+	status := mounted(pod, versions)
+	status.Generation, status.RotatedAt = 2, at(second)
+	return status
+}
+
+func judge(w csi.Workload, statuses ...csi.Status) csi.Finding {
+	return csi.Judge(csi.Classes(&w.Pods[0].Spec)[0], w, csi.Report{Statuses: statuses, Watched: true})
+}
+
+func of(pods ...corev1.Pod) csi.Workload { return csi.Workload{Pods: pods, Replaced: true} }
+
+// restartedAt gives a workload a restart that covers the rotation of a second.
+func restartedAt(w csi.Workload, phase v1alpha1.Phase, stamped, covers int) csi.Workload {
+	w.Stamp, w.Replaced = at(stamped).Format(time.RFC3339Nano), phase == v1alpha1.PhaseSucceeded
+	w.Request = &v1alpha1.KickRequestStatus{Phase: phase, CurrentRollout: &v1alpha1.Rollout{Stamp: w.Stamp, Covers: cause(covers)}}
+	return w
+}
+
+func cause(second int) []v1alpha1.SourceChange {
+	return []v1alpha1.SourceChange{{Kind: vault.Kind, Name: vault.Name, ChangedAt: metav1.NewMicroTime(at(second))}}
+}
+
+// lacking names the Pods that the rules of freshness find without the change, including those that shut down.
+func lacking(f csi.Finding, objects []corev1.Pod) (names []string) {
+	for i := range objects {
+		evidence, _ := freshness.PodOf(&objects[i])
+		one := freshness.Evidence{Pods: f.Mark([]freshness.Pod{evidence}, objects), PodsRead: true, Settled: true}
+		changes := freshness.Changes{vault: f.ChangedAt}
+		if freshness.JudgePods(changes, one).Outcome == freshness.Stale || len(freshness.Lingering(changes, one)) > 0 {
+			names = append(names, evidence.Name)
+		}
+	}
+	return names
+}
+
+func TestEachPodIsJudgedAgainstItsOwnStatus(t *testing.T) {
+	leaving, blank := pod("a", 0, 1), mounted("a", 0)
+	leaving.DeletionTimestamp, blank.Unversioned = new(metav1.NewTime(at(200))), true
+	for name, tc := range map[string]struct {
+		w        csi.Workload
+		statuses []csi.Status
+		date     time.Time
+		lacking  []string
+		doubt    string
+	}{
+		"versions that differ between Pods": {w: of(pod("a", 0, 1), pod("b", 0, 1)), statuses: []csi.Status{mounted("a", 1), mounted("b", 2)}},
+		"a rotation of one Pod": {
+			w: of(pod("a", 0, 1), pod("b", 0, 1)), statuses: []csi.Status{rotated("a", 2, 60), mounted("b", 1)},
+			date: at(60), lacking: []string{"a"},
+		},
+		"a rotation in the second of the arrival": {
+			w: of(pod("a", 0, 0)), statuses: []csi.Status{rotated("a", 2, 0)}, date: at(1), lacking: []string{"a"},
+		},
+		"a container that started after the rotation":    {w: of(pod("a", 0, 61)), statuses: []csi.Status{rotated("a", 2, 60)}},
+		"a status taken over in the second of the start": {w: of(pod("a", 60, 60)), statuses: []csi.Status{rotated("a", 2, 60)}},
+		"the status of a predecessor": {
+			w: of(pod("a", 0, 1)), statuses: []csi.Status{rotated("former", 2, 60)}, doubt: "the Pod a has no",
+		},
+		"empty versions": {w: of(pod("a", 0, 1)), statuses: []csi.Status{blank}, doubt: "no versions"},
+		"an old Pod that rotates during the restart": {
+			w:        restartedAt(of(pod("a", 0, 1), pod("b", 70, 71)), v1alpha1.PhaseExecuting, 65, 60),
+			statuses: []csi.Status{rotated("a", 2, 120), mounted("b", 2)}, date: at(60), lacking: []string{"a"},
+		},
+		"a new Pod that rotates during the restart": {
+			w:        restartedAt(of(pod("b", 70, 71), pod("c", 80, 81)), v1alpha1.PhaseExecuting, 65, 60),
+			statuses: []csi.Status{rotated("b", 3, 120), mounted("c", 2)}, date: at(120), lacking: []string{"b"},
+		},
+		"an old Pod that shuts down and has not rotated": {
+			w:        restartedAt(of(leaving, pod("b", 70, 71)), v1alpha1.PhaseExecuting, 65, 60),
+			statuses: []csi.Status{mounted("a", 1), mounted("b", 2)}, date: at(60), lacking: []string{"a"},
+		},
+		"a rotation that the ended request seems to cover": {
+			w:        restartedAt(of(pod("b", 70, 71)), v1alpha1.PhaseSucceeded, 65, 120),
+			statuses: []csi.Status{rotated("b", 3, 120)}, date: at(120).Add(time.Microsecond), lacking: []string{"b"},
+		},
+		"an open request without statuses": {
+			w: restartedAt(of(pod("a", 0, 1)), v1alpha1.PhaseExecuting, 65, 60), date: at(60), lacking: []string{"a"}, doubt: "has no",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := judge(tc.w, tc.statuses...)
+			if got := lacking(f, tc.w.Pods); !f.ChangedAt.Equal(tc.date) || !slices.Equal(got, tc.lacking) {
+				t.Errorf("%v lack the change of %s, want %v and %s", got, f.ChangedAt, tc.lacking, tc.date)
+			}
+			if !strings.Contains(f.Doubt, tc.doubt) || tc.doubt == "" && f.Doubt != "" {
+				t.Errorf("the doubt is %q, want %q", f.Doubt, tc.doubt)
+			}
+		})
+	}
+}
+
+func TestOnlyAWatchCanJudgeAClassThatIsMountedTwice(t *testing.T) {
+	w, status := of(pod("a", 0, 1, "again")), rotated("a", 2, 60)
+	if f := judge(w, status); len(f.Stale) != 1 {
+		t.Errorf("with a watch: %+v", f)
+	}
+	if f := csi.Judge(csi.Classes(&w.Pods[0].Spec)[0], w, csi.Report{Statuses: []csi.Status{status}}); len(f.Stale) > 0 || f.Doubt == "" {
+		t.Errorf("without a watch: %+v", f)
+	}
+}
+
+func TestAVolumeThatNoContainerMountsIsNoSource(t *testing.T) {
+	p := pod("a", 0, 1)
+	p.Spec.Containers[0].VolumeMounts = nil
+	if classes := csi.Classes(&p.Spec); len(classes) > 0 {
+		t.Errorf("got %v", classes)
+	}
+}
+
+func TestWhichWritesAreRotations(t *testing.T) {
+	for name, tc := range map[string]struct {
+		before     *csi.Status
+		pod        string
+		generation int64
+		versions   uint64
+		want       time.Time
+	}{
+		"the mount":                        {nil, "a", 1, 1, time.Time{}},
+		"an unseen write":                  {nil, "a", 2, 1, at(90)},
+		"an unseen write without versions": {nil, "a", 2, 0, time.Time{}},
+		"other versions":                   {new(mounted("a", 1)), "a", 2, 2, at(90)},
+		"the same versions":                {new(mounted("a", 1)), "a", 2, 1, time.Time{}},
+		"the same after a rotation":        {new(rotated("a", 2, 60)), "a", 3, 2, at(60)},
+		"versions that vanish":             {new(rotated("a", 2, 60)), "a", 3, 0, at(60)},
+		"the mount of a successor":         {new(rotated("a", 2, 60)), "b", 3, 3, time.Time{}},
+		"a successor and one more write":   {new(rotated("a", 2, 60)), "b", 4, 2, at(90)},
+	} {
+		next := mounted(tc.pod, tc.versions)
+		next.Generation = tc.generation
+		if got := csi.Seen(tc.before, next, at(90)).RotatedAt; !got.Equal(tc.want) {
+			t.Errorf("%s: rotated at %s, want %s", name, got, tc.want)
+		}
+	}
+}
+
+func TestThePartOfAPeerInARotation(t *testing.T) {
+	own, old, young := judge(of(pod("own", 10, 11)), rotated("own", 2, 100)), of(pod("a", 0, 1)), of(pod("a", 70, 71))
+	restarted := func(covers int) csi.Workload { return restartedAt(young, v1alpha1.PhaseSucceeded, 65, covers) }
+	for name, tc := range map[string]struct {
+		peer csi.Finding
+		now  int
+		want csi.Part
+	}{
+		"it is stale":             {judge(old, rotated("a", 2, 60)), 110, csi.Part{Date: at(60), Due: true}},
+		"it has restarted":        {judge(restarted(60), mounted("a", 2)), 110, csi.Part{Date: at(60)}},
+		"it has yet to rotate":    {judge(restarted(60), mounted("a", 1)), 110, csi.Part{Date: at(110), Due: true, Until: at(400)}},
+		"it never rotates":        {judge(old, mounted("a", 1)), 400, csi.Part{}},
+		"it came with the change": {judge(restarted(5), mounted("a", 2)), 110, csi.Part{}},
+	} {
+		if got := own.PartOf(tc.peer, at(tc.now)); got != tc.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
+		}
+	}
+}
+
+func TestVersionsAreRestlessAfterTwoRestartsInVain(t *testing.T) {
+	restart := func(changed int, result string) v1alpha1.RestartRecord {
+		return v1alpha1.RestartRecord{Sources: cause(changed), Result: result, EndedAt: new(metav1.NewMicroTime(at(changed + 30)))}
+	}
+	const well = v1alpha1.ReasonSucceeded
+	delayed := restart(2000, well)
+	delayed.Waited = &v1alpha1.Wait{Since: metav1.NewMicroTime(at(150))}
+	for name, tc := range map[string]struct {
+		history []v1alpha1.RestartRecord
+		opened  int
+		want    bool
+	}{
+		"at every poll":          {[]v1alpha1.RestartRecord{restart(150, well), restart(0, well)}, 300, true},
+		"also through a wait":    {[]v1alpha1.RestartRecord{delayed, restart(0, well)}, 2100, true},
+		"one restart":            {[]v1alpha1.RestartRecord{restart(150, well)}, 300, false},
+		"a late third rotation":  {[]v1alpha1.RestartRecord{restart(150, well), restart(0, well)}, 900, false},
+		"a late second rotation": {[]v1alpha1.RestartRecord{restart(2000, well), restart(0, well)}, 2100, false},
+		"a cure":                 {[]v1alpha1.RestartRecord{restart(150, v1alpha1.ReasonRolloutFailed), restart(0, well)}, 300, false},
+	} {
+		if got := csi.Restless(vault, tc.history, at(tc.opened)); got != tc.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

@@ -1,0 +1,181 @@
+package csi
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// Workload is what the judgement of a class looks at.
+type Workload struct {
+	Pods []corev1.Pod
+	// Request is the status of its request, nil for none.
+	Request *v1alpha1.KickRequestStatus
+	// Stamp is the annotation on its Pod template.
+	Stamp string
+	// Replaced is true if its rollout is complete and has left no Pod of another template.
+	Replaced bool
+}
+
+// Finding is the judgement of a workload's Pods for one class.
+type Finding struct {
+	Class deps.Reference
+	// ChangedAt dates the last rotation for this workload, zero for none. Every stale Pod came to its node before it.
+	ChangedAt time.Time
+	// Stale names the staying Pods whose files have changed under a running container.
+	Stale []string
+	// Doubt says why a rotation could go unnoticed, empty if it cannot.
+	Doubt string
+
+	// spared names the Pods that came before ChangedAt, and run on the files that their own status shows.
+	spared []string
+	// rotated holds the versions that the stale Pods lack, and held those of all staying Pods.
+	rotated, held []uint64
+	// arrivedAt is when the oldest stale Pod came to its node.
+	arrivedAt time.Time
+}
+
+// Judge judges each Pod against its own status.
+func Judge(class deps.Reference, w Workload, report Report) Finding {
+	request := cmp.Or(w.Request, &v1alpha1.KickRequestStatus{})
+	// A rotation has no other record than the request once its Pods are gone.
+	recorded := stored.Changes(request.Causes).And(stored.Coverage(request.CurrentRollout).Changes)
+	f := Finding{Class: class, ChangedAt: recorded[class.Source], Doubt: report.Unreadable}
+	statuses := map[types.UID]*Status{}
+	for i := range report.Statuses {
+		if status := &report.Statuses[i]; status.Class == class.Name {
+			statuses[status.Pod] = status
+		}
+	}
+	var fresh []freshness.Pod
+	for i := range w.Pods {
+		m, mounts := mountOf(&w.Pods[i], class.Source, statuses[w.Pods[i].UID])
+		if !mounts || !m.LeavesBy.IsZero() { // A Pod that shuts down is judged by its age, since it may never rotate.
+			continue
+		}
+		if m.status != nil {
+			f.held = append(f.held, m.status.Versions)
+		}
+		stale, doubt := m.judge(report.Watched)
+		f.Doubt = cmp.Or(f.Doubt, doubt)
+		switch {
+		case stale:
+			f.Stale, f.rotated = append(f.Stale, m.Name), append(f.rotated, m.status.Versions)
+			f.ChangedAt, f.arrivedAt = instant.Latest(f.ChangedAt, m.date(w, request)), instant.Earliest(f.arrivedAt, m.ArrivedAt)
+		case doubt == "" || stored.StageOf(request).Ended(): // In doubt, an open request goes by the age of the Pod.
+			fresh = append(fresh, m.Pod)
+		}
+	}
+	for _, pod := range fresh {
+		if !pod.ArrivedAt.IsZero() && pod.ArrivedAt.Before(f.ChangedAt) {
+			f.spared = append(f.spared, pod.Name)
+		}
+	}
+	return f
+}
+
+// Doubts says of which classes nothing can be claimed.
+func Doubts(findings []Finding) (doubts []string) {
+	for _, f := range findings {
+		if f.Doubt != "" {
+			doubts = append(doubts, "KICK cannot tell whether the SecretProviderClass "+f.Class.Name+" has rotated: "+f.Doubt)
+		}
+	}
+	return doubts
+}
+
+// Mark makes the class a source of each Pod, except for the Pods that are older than its change and still not stale. The rules of
+// freshness then find exactly the stale Pods. It returns a copy.
+func (f Finding) Mark(pods []freshness.Pod, specs []corev1.Pod) []freshness.Pod {
+	concerned := map[string]bool{}
+	for i := range specs {
+		_, concerned[specs[i].Name] = referenceIn(&specs[i].Spec, f.Class.Source)
+	}
+	for _, name := range f.spared {
+		concerned[name] = false
+	}
+	pods = slices.Clone(pods)
+	for i := range pods {
+		pod := &pods[i]
+		pod.Fetches = slices.DeleteFunc(slices.Clone(pod.Fetches), func(fetch deps.Reference) bool { return fetch.Source == f.Class.Source })
+		if concerned[pod.Name] {
+			pod.Fetches = append(pod.Fetches, f.Class)
+		}
+	}
+	return pods
+}
+
+func referenceIn(spec *corev1.PodSpec, class deps.Source) (deps.Reference, bool) {
+	classes := Classes(spec)
+	if i, found := slices.BinarySearchFunc(classes, class, deps.Reference.Compare); found {
+		return classes[i], true
+	}
+	return deps.Reference{}, false
+}
+
+// mount is one Pod's use of a class.
+type mount struct {
+	freshness.Pod
+	class deps.Reference
+	twice bool
+	// status is nil if the driver has written none for this very Pod.
+	status *Status
+}
+
+func mountOf(object *corev1.Pod, class deps.Source, status *Status) (mount, bool) {
+	pod, runs := freshness.PodOf(object)
+	reference, mounts := referenceIn(&object.Spec, class)
+	return mount{pod, reference, mountsTwice(&object.Spec, class.Name), status}, runs && mounts
+}
+
+// judge reports whether the files have changed under a container. Otherwise it may say why that is not known.
+//
+// The driver writes the files, then the status, and only then lets the first container start. So a container that started after the last
+// write has the files of that write. A write in the second of the start is the mount itself if the status is older than the Pod.
+func (m mount) judge(watched bool) (stale bool, doubt string) {
+	var started time.Time
+	for _, reader := range m.class.Readers {
+		started = instant.Earliest(started, m.Runs[reader.Container].Present)
+	}
+	switch {
+	case started.IsZero():
+		return false, ""
+	case m.status == nil:
+		return false, "the Pod " + m.Name + " has no SecretProviderClassPodStatus"
+	case m.status.Unversioned:
+		doubt = "its provider reports no versions"
+	}
+	at := m.status.RotatedAt
+	stale = at.After(started) || at.Equal(started) && !m.status.CreatedAt.Before(m.CreatedAt)
+	if stale && m.twice && !watched {
+		return false, "the Pods mount it twice, so only the request shows a rotation"
+	}
+	return stale, doubt
+}
+
+// date dates the rotation of a stale Pod. The date lies after the second of the Pod's arrival, so neither the age of the Pod nor that
+// of its revision dismisses it.
+func (m mount) date(w Workload, request *v1alpha1.KickRequestStatus) time.Time {
+	earliest, last := m.ArrivedAt.Add(time.Second), request.CurrentRollout
+	at := instant.Latest(m.status.RotatedAt, earliest)
+	covered := stored.Coverage(last).Changes[m.class.Source]
+	switch stage := stored.StageOf(request); {
+	case covered.IsZero() || last.Stamp == "" || last.Stamp != w.Stamp:
+		return at
+	case !w.Replaced && m.CreatedAt.Before(stored.TimeOf(last.Stamp).Truncate(time.Second)):
+		return instant.Latest(covered, earliest) // The restart on record replaces this Pod, whatever else reaches it meanwhile.
+	case w.Replaced && (stage == stored.Succeeded || stage == stored.Unneeded):
+		return instant.Latest(at, covered.Add(time.Microsecond)) // The stamp cannot cover a Pod that it has made itself.
+	default:
+		return at
+	}
+}

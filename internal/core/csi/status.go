@@ -1,0 +1,121 @@
+// Package csi judges Pods against what the Secrets Store CSI driver reports of their mounts.
+//
+// Each Pod fetches its own files, at its own time. So each Pod is judged against its own status, and never against another Pod's.
+package csi
+
+import (
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// Status is what KICK keeps of a SecretProviderClassPodStatus.
+type Status struct {
+	Namespace, Class string
+	// UID is that of the status, and Pod that of its owner. The new Pod of a StatefulSet may take over the status of its predecessor.
+	UID, Pod   types.UID
+	Generation int64
+	CreatedAt  time.Time
+	// RotatedAt dates the last write that may have brought other versions. It is zero if the Pod has had no others.
+	RotatedAt time.Time
+	// Versions is a keyed digest of the versions, zero if the provider has given none. A version may be a hash of the content.
+	Versions uint64
+	// Unversioned is true if some object has no version.
+	Unversioned bool
+}
+
+// Seen completes a status that was last written at an instant. The status before it is nil at a first sight.
+//
+// The object has no history. Its generation counts its changes, so a first sight shows that it has changed, but not how.
+func Seen(before *Status, next Status, writtenAt time.Time) Status {
+	known := before != nil && before.UID == next.UID
+	switch {
+	case next.Generation <= 1:
+	case known && before.Pod != next.Pod && next.Generation <= before.Generation+1: // The only write is the mount of the new Pod.
+	case known && before.Pod == next.Pod && (next.Versions == before.Versions || next.Versions == 0):
+		next.RotatedAt, next.Versions = before.RotatedAt, before.Versions
+	case next.Versions != 0:
+		next.RotatedAt = writtenAt
+	}
+	return next
+}
+
+// Report holds the statuses of one namespace.
+type Report struct {
+	Statuses []Status
+	// Unreadable says why the statuses are not known, empty if they are.
+	Unreadable string
+	// Watched is true if the reader has followed the statuses, and so can tell a new version from another write.
+	Watched bool
+}
+
+// Rotated reports whether the files of some Pod may have changed, for one of the classes.
+func (r Report) Rotated(classes []deps.Reference) bool {
+	return slices.ContainsFunc(r.Statuses, func(status Status) bool {
+		return !status.RotatedAt.IsZero() && slices.ContainsFunc(classes, func(class deps.Reference) bool { return class.Name == status.Class })
+	})
+}
+
+// Source names a class as the cause of a restart.
+func Source(class string) deps.Source {
+	return deps.Source{Kind: v1alpha1.SecretProviderClass, Name: class}
+}
+
+// classOf returns the class of a volume, empty for none. It ignores the name of the driver, which a flag of the driver can change.
+func classOf(volume *corev1.Volume) string {
+	if volume.CSI == nil {
+		return ""
+	}
+	return volume.CSI.VolumeAttributes["secretProviderClass"]
+}
+
+// Classes returns the classes that containers mount, sorted by name.
+func Classes(specs ...*corev1.PodSpec) (classes []deps.Reference) {
+	for _, spec := range specs {
+		for i := range spec.Volumes {
+			if class := classOf(&spec.Volumes[i]); class != "" {
+				classes = withReaders(classes, Source(class), mounting(spec, spec.Volumes[i].Name))
+			}
+		}
+	}
+	return classes
+}
+
+func withReaders(classes []deps.Reference, class deps.Source, readers []deps.Reader) []deps.Reference {
+	for _, reader := range readers {
+		i, found := slices.BinarySearchFunc(classes, class, deps.Reference.Compare)
+		if !found {
+			classes = slices.Insert(classes, i, deps.Reference{Source: class, Whole: true})
+		}
+		if !slices.Contains(classes[i].Readers, reader) {
+			classes[i].Readers = append(classes[i].Readers, reader)
+		}
+	}
+	return classes
+}
+
+// mounting returns the containers that mount a volume. The kubelet leaves out a volume that has none.
+func mounting(spec *corev1.PodSpec, volume string) (readers []deps.Reader) {
+	for _, container := range slices.Concat(spec.InitContainers, spec.Containers) {
+		if slices.ContainsFunc(container.VolumeMounts, func(mount corev1.VolumeMount) bool { return mount.Name == volume }) {
+			readers = append(readers, deps.Reader{Container: container.Name, Channel: deps.Volume})
+		}
+	}
+	return readers
+}
+
+// mountsTwice reports whether several volumes of a Pod share the status of a class. The driver then rewrites it at every poll.
+func mountsTwice(spec *corev1.PodSpec, class string) bool {
+	count := 0
+	for i := range spec.Volumes {
+		if classOf(&spec.Volumes[i]) == class {
+			count++
+		}
+	}
+	return count > 1
+}

@@ -1,0 +1,206 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/testbed"
+)
+
+// succeededTimes waits until the history of a workload holds so many restarts, and the last one has ended well.
+func succeededTimes(ctx context.Context, times int, w client.Object) {
+	GinkgoHelper()
+	Eventually(func(g Gomega) {
+		found, err := requestOf(ctx, w)
+		g.Expect(err).NotTo(HaveOccurred())
+		g.Expect(found.Status.History).To(HaveLen(times))
+		g.Expect(found.Status.Phase).To(Equal(v1alpha1.PhaseSucceeded))
+	}).WithContext(ctx).Should(Succeed())
+}
+
+func explanationOf(ctx context.Context, w client.Object) string {
+	GinkgoHelper()
+	return shows(ctx, "explain", kubectlName(w), "-n", w.GetNamespace())
+}
+
+var _ = Describe("The Secrets Store CSI driver", func() {
+	var namespace string
+	var web *appsv1.Deployment
+	BeforeEach(func(ctx SpecContext) {
+		installDriver(ctx)
+		namespace = newNamespace(ctx)
+		web = deployment(namespace, "web", vaultVolume("secrets"))
+	}, NodeTimeout(patience))
+
+	It("causes one restart for a rotation that reaches the Pods one by one", func(ctx SpecContext) {
+		web.Spec.Replicas = new(int32(3))
+		podLabel(testbed.LabelStartDelay, "2s")(&web.Spec.Template)
+		create(ctx, web)
+		rolledOut(ctx, web)
+		old := podsOf(ctx, web)
+		for i, pod := range old {
+			fetched(ctx, pod, "secrets", fmt.Sprintf("hmac-first-%d", i))
+		}
+		create(ctx, followingCSI(namespace))
+		barrier(ctx, namespace)
+		restarted(ctx, 0, web)
+
+		fetched(ctx, old[0], "secrets", "hmac-second")
+		reached(ctx, v1alpha1.PhaseExecuting, web)
+		for range 2 { // Each time a Pod is replaced, the remaining old ones rotate.
+			var left []corev1.Pod
+			Eventually(func() []corev1.Pod {
+				left = nil
+				for _, pod := range podsOf(ctx, web) {
+					if pod.Annotations[v1alpha1.RestartedAtAnnotation] == "" && pod.DeletionTimestamp == nil {
+						left = append(left, pod)
+					}
+				}
+				return left
+			}).WithContext(ctx).Should(WithTransform(func(pods []corev1.Pod) int { return len(pods) }, BeNumerically("<", len(old))))
+			if old = left; len(old) == 0 {
+				break
+			}
+			fetched(ctx, old[len(old)-1], "secrets", "hmac-second")
+		}
+		succeededTimes(ctx, 1, web)
+		allFetched(ctx, "hmac-second", web)
+		waited(ctx, web)
+		barrier(ctx, namespace)
+		restarted(ctx, 1, web)
+		request := existingRequest(ctx, web)
+		Expect(causesOf(request)).To(Equal("SecretProviderClass/vault"))
+		text, err := json.Marshal(request)
+		Expect(err).NotTo(HaveOccurred())
+		Expect(string(text) + explanationOf(ctx, web)).To(And(ContainSubstring("Verdict: Fresh"), Not(ContainSubstring("hmac-"))))
+	}, NodeTimeout(patience*3))
+
+	It("takes no other write of a status for a rotation", func(ctx SpecContext) {
+		db, twice := statefulSet(namespace, "db", vaultVolume("secrets")), deployment(namespace, "twice", vaultVolume("secrets"), vaultVolume("b"))
+		create(ctx, followingCSI(namespace))
+		mounting(ctx, "1", db, twice)
+		mounting(ctx, "", web)
+		barrier(ctx, namespace)
+		pod := podsOf(ctx, db)[0]
+		change(ctx, newObject(podStatusKind, namespace, pod.Name+"-"+namespace+"-vault", object{}), func(o *unstructured.Unstructured) {
+			o.SetFinalizers([]string{"example.com/late-collector"}) // The status outlives its Pod.
+		})
+		DeferCleanup(func(ctx SpecContext) {
+			change(ctx, newObject(podStatusKind, namespace, pod.Name+"-"+namespace+"-vault", object{}),
+				func(o *unstructured.Unstructured) { o.SetFinalizers(nil) })
+		}, NodeTimeout(patience))
+		rotate(ctx, "2", db)
+		succeededTimes(ctx, 1, db)
+		rotate(ctx, "2", db) // The new Pod takes the status over.
+		fetched(ctx, podsOf(ctx, twice)[0], "b", "1")
+		fetched(ctx, podsOf(ctx, web)[0], "b", "")
+		barrier(ctx, namespace)
+		restarted(ctx, 1, db)
+		restarted(ctx, 0, twice, web)
+		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("Verdict: Undecided"), ContainSubstring("its provider reports no versions")))
+		Expect(complains(ctx, web, "--strict")).To(ContainSubstring("cannot tell whether the SecretProviderClass vault has rotated"))
+		rotate(ctx, "2", twice)
+		succeededTimes(ctx, 1, twice)
+	}, NodeTimeout(patience*3))
+
+	It("stops restarts when the versions change at every poll", func(ctx SpecContext) {
+		create(ctx, followingCSI(namespace))
+		mounting(ctx, "mounted", web)
+		for i := range 2 {
+			rotate(ctx, "polled", web)
+			succeededTimes(ctx, i+1, web)
+			allFetched(ctx, "mounted", web)
+		}
+		rotate(ctx, "polled", web)
+		stopped := waits(ctx, web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonVersionsKeepChanging)
+		Expect(meta.IsStatusConditionTrue(stopped.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
+		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("Verdict: Stale"), ContainSubstring("Decision: wait (WaitingForGate, VersionsKeep")))
+		Expect(complains(ctx, web, "--timeout", "2s")).To(ContainSubstring("gave up waiting"))
+		restarted(ctx, 2, web)
+		askByHand(ctx, web, false)
+		succeededTimes(ctx, 3, web)
+	}, NodeTimeout(patience*3))
+
+	It("lets a canary go first although its Pod rotates last, and spares what is trusted", func(ctx SpecContext) {
+		first := deployment(namespace, "first", vaultVolume("secrets"))
+		first.Labels[v1alpha1.CanaryLabel] = "true"
+		mounting(ctx, "1", web, first)
+		rotate(ctx, "2", web, first)
+		nextSecond()
+		policy := followingCSI(namespace)
+		policy.Spec.Adoption, policy.Spec.Restart.Canary = v1alpha1.AdoptionTrust, 1
+		create(ctx, policy)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, web, first)
+		rotate(ctx, "3", web)
+		waits(ctx, web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary)
+		rotate(ctx, "3", first)
+		succeededTimes(ctx, 1, first)
+		allFetched(ctx, "3", first)
+		succeededTimes(ctx, 1, web)
+	}, NodeTimeout(patience*3))
+
+	It("is followed across KICK's downtime, and when its kind comes late or goes", longStory, func(ctx SpecContext) {
+		young := deployment(namespace, "young", vaultVolume("secrets"))
+		create(ctx, followingCSI(namespace))
+		mounting(ctx, "1", web)
+		barrier(ctx, namespace)
+		scaleKick(ctx, 0)
+		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) }, NodeTimeout(patience))
+		rotate(ctx, "2", web)
+		podLabel(testbed.LabelStartDelay, "5s")(&young.Spec.Template)
+		create(ctx, young)
+		Eventually(func() []corev1.Pod { return podsOf(ctx, young) }).WithContext(ctx).Should(HaveLen(1))
+		allFetched(ctx, "1", young)
+		allFetched(ctx, "2", young) // Its container starts after this rotation.
+		rolledOut(ctx, young)
+		scaleKick(ctx, 1)
+		succeededTimes(ctx, 1, web)
+		barrier(ctx, namespace)
+		restarted(ctx, 0, young)
+
+		before := kickPods(kickNamespace)
+		removeDriver(ctx)
+		barrier(ctx, namespace)
+		askByHand(ctx, web, false)
+		says(ctx, web, v1alpha1.PhaseSucceeded, "does not serve secretproviderclasspodstatuses")
+		installDriver(ctx)
+		allFetched(ctx, "2", web)
+		rotate(ctx, "3", web)
+		succeededTimes(ctx, 3, web)
+		Expect(kickPods(kickNamespace)).To(Equal(before), "the manager was not restarted")
+	}, NodeTimeout(patience*5))
+
+	It("restarts nothing at the first sight of a synced Secret, and once when it flaps", func(ctx SpecContext) {
+		synced, w := secret(namespace, "db", "A"), deployment(namespace, "env", envFromSecret("db"))
+		synced.Labels["secrets-store.csi.k8s.io/managed"] = "true"
+		create(ctx, synced, w)
+		rolledOut(ctx, w)
+		nextSecond()
+		change(ctx, synced, func(s *corev1.Secret) {
+			s.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: w.Name, UID: w.UID}}
+		})
+		adopted(ctx, namespace)
+		restarted(ctx, 0, w)
+		rewrite(ctx, synced, "B")
+		succeededTimes(ctx, 1, w)
+		nextSecond()
+		rewrite(ctx, synced, "A")
+		says(ctx, w, v1alpha1.PhaseWaitingForGate, "has its former content again")
+		rewrite(ctx, synced, "B")
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		restarted(ctx, 1, w)
+	}, NodeTimeout(patience*3))
+})
