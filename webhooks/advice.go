@@ -95,8 +95,8 @@ func atSelection(a advised) []string {
 	case a.parsed.Cluster:
 		where = "the selected namespaces"
 	}
-	if len(selector.MatchLabels)+len(selector.MatchExpressions) == 0 {
-		return []string{fmt.Sprintf("%s: {} selects every Deployment, StatefulSet and DaemonSet of %s", selectorPath, where)}
+	if len(selector.MatchLabels)+len(selector.MatchExpressions) == 0 && !a.parsed.Honors() {
+		return []string{fmt.Sprintf("%s: {} selects every %s of %s", selectorPath, kindsOf(&a.spec.Discovery), where)}
 	}
 	if !a.listed || a.reserved {
 		return nil
@@ -108,7 +108,26 @@ func atSelection(a advised) []string {
 	if found := selection.OfWorkloads(selector, candidates); found.Reason != v1alpha1.ReasonMatched {
 		return []string{found.Message}
 	}
+	if len(a.selected) == 0 {
+		return []string{a.parsed.Narrowing(slices.ContainsFunc(a.workloads, func(n neighbour) bool { return a.parsed.Covers(n.described) }))}
+	}
 	return nil
+}
+
+// kindsOf lists the kinds of a discovery within a sentence.
+func kindsOf(discovery *v1alpha1.Discovery) (text string) {
+	kinds := policy.KindsOf(discovery)
+	for i, kind := range kinds {
+		switch {
+		case i == 0:
+		case i == len(kinds)-1:
+			text += " and "
+		default:
+			text += ", "
+		}
+		text += string(kind)
+	}
+	return text
 }
 
 // mostOverlaps is how many other policies the warnings name.

@@ -73,7 +73,12 @@ func (c *Controller) unrecordedBeside(ctx context.Context, first source.Key) ([]
 		if !scope.Managed() || len(keys) >= maxBaselines {
 			continue
 		}
-		for _, key := range sourcesOf(w) {
+		references, err := c.Scopes.References(ctx, w, scope)
+		if err != nil {
+			return nil, err
+		}
+		for _, reference := range references {
+			key := source.Key{Namespace: first.Namespace, Source: reference.Source}
 			if key == first || c.Ledger.Get(key) != nil || slices.Contains(keys, key) {
 				continue
 			}
@@ -81,7 +86,7 @@ func (c *Controller) unrecordedBeside(ctx context.Context, first source.Key) ([]
 			if err != nil {
 				return nil, err
 			}
-			if metadata != nil && scope.AdmitsSource(source.Described(key.Source, metadata)) {
+			if metadata != nil && scope.AdmitsSource(source.Described(reference, metadata)) {
 				keys = append(keys, key)
 			}
 		}

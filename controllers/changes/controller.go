@@ -122,6 +122,10 @@ func (c *Controller) forgetUnlessConsumed(ctx context.Context, key source.Key) e
 	if err != nil || consumed {
 		return err
 	}
+	// A pattern keeps no record, because it may match a new name with every release.
+	if spelled, err := c.Scopes.Workloads.Spelled(ctx, key.Namespace, key.Source); err != nil || spelled {
+		return err
+	}
 	return c.Ledger.Forget(ctx, key)
 }
 
@@ -197,7 +201,7 @@ func (c *Controller) deliver(
 	defer c.Restarts.Wake(c.Restarts.ReserveForDegraded(consumers)...)
 	workqueue.ParallelizeUntil(ctx, min(fanOut, c.Workers), len(consumers), func(i int) {
 		target := consumers[i].Workload
-		reference, _ := target.Reference(key.Source)
+		reference := target.Reference(key.Source)
 		if changedAt, _ := facts.ChangeFor(consumers[i].Scope, reference, metadata, record); changedAt.Equal(record.ChangedAt) {
 			errs[i] = c.Restarts.Ensure(ctx, target, delay)
 		} else {

@@ -2,6 +2,7 @@ package changes
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -12,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 type rule = queue.Rule[source.Key]
@@ -19,7 +21,7 @@ type rule = queue.Rule[source.Key]
 // Loop describes the controller and its watches.
 func (c *Controller) Loop() queue.Loop[source.Key] {
 	watches := slices.Concat(
-		rule{Keys: consumedBy, Matters: queue.Respecified}.On(workload.Objects()...),
+		rule{Keys: c.consumedBy, Matters: queue.Redescribed}.On(workload.Objects()...),
 		rule{Keys: c.consumedInReachOf, Matters: queue.Respecified}.On(c.Scopes.PolicyObjects()...),
 	)
 	for _, kind := range source.Kinds() {
@@ -38,7 +40,10 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 		key := source.KeyOf(kind, object)
 		consumed, err := c.Scopes.Workloads.Consumed(ctx, key.Namespace, key.Source)
 		if err == nil && !consumed && key != c.keySecret() {
-			return nil, nil
+			var listers []*workload.Workload
+			if listers, err = c.Scopes.Workloads.Listers(ctx, key.Namespace, key.Source); err == nil && len(listers) == 0 {
+				return nil, nil
+			}
 		}
 		return []source.Key{key}, err
 	}
@@ -55,24 +60,34 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 	return queue.Watch[source.Key]{Object: source.Metadata(kind), Handler: handle}
 }
 
-func consumedBy(_ context.Context, object client.Object) ([]source.Key, error) {
+func (c *Controller) consumedBy(ctx context.Context, object client.Object) ([]source.Key, error) {
 	w, _ := workload.Of(object)
-	return sourcesOf(w), nil
+	return c.sourcesOf(ctx, w)
 }
 
 func (c *Controller) consumedInReachOf(ctx context.Context, object client.Object) ([]source.Key, error) {
 	workloads, err := c.Scopes.Workloads.InNamespace(ctx, facts.Reach(object))
-	return sourcesOf(workloads...), err
+	keys, failure := c.sourcesOf(ctx, workloads...)
+	return keys, errors.Join(err, failure)
 }
 
-func sourcesOf(workloads ...*workload.Workload) []source.Key {
-	var keys []source.Key
+func (c *Controller) sourcesOf(ctx context.Context, workloads ...*workload.Workload) (keys []source.Key, err error) {
 	for _, w := range workloads {
-		for _, reference := range w.References() {
+		var scope policy.Scope
+		if w.Lists() { // The sources of any other workload do not depend on its policies.
+			if scope, err = c.Scopes.Of(ctx, w); err != nil {
+				return keys, err
+			}
+		}
+		references, err := c.Scopes.References(ctx, w, scope)
+		if err != nil {
+			return keys, err
+		}
+		for _, reference := range references {
 			keys = append(keys, source.Key{Namespace: w.Key.Namespace, Source: reference.Source})
 		}
 	}
-	return keys
+	return keys, nil
 }
 
 // Overtaken queues sources that another replica has recorded, and their consumers. That replica may have died after it marked a

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
@@ -30,7 +31,7 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 	case !parsed.SelectorsValid:
 		return survey{match: selection.Finding{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector does not parse"}}, nil
 	}
-	t := tally{scopes: scopes, shared: map[string]int{}, consumed: map[source.Key]labels.Set{}}
+	t := tally{scopes: scopes, shared: map[string]int{}, consumed: map[source.Key]labels.Set{}, admitted: sets.Set[source.Key]{}}
 	namespaces, err := scopes.NamespacesOf(ctx, present)
 	if len(namespaces) == 0 {
 		return survey{match: selection.NoNamespace}, err
@@ -41,17 +42,16 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 		}
 	}
 	discovery := &present.Terms().Discovery
-	found := survey{workloads: t.selected, shared: t.shared, match: selection.OfWorkloads(&discovery.WorkloadSelector, t.candidates)}
+	found := survey{workloads: t.selected, sources: t.sources, shared: t.shared}
+	found.match = selection.OfWorkloads(&discovery.WorkloadSelector, t.candidates)
+	if found.match.Reason == v1alpha1.ReasonMatched && t.selected == 0 && !parsed.OnlyRestrains {
+		found.match = selection.Finding{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.Narrowing(t.covered)}
+	}
 	if finding, misses := selection.OfSources(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
 		found.match = finding
 	}
 	if parsed.Cluster { // Every user may read its status.
 		found.match = found.match.Discreet()
-	}
-	for _, sourceLabels := range t.consumed {
-		if parsed.AdmitsSource(policy.Source{Labels: sourceLabels}) {
-			found.sources++
-		}
 	}
 	return found, nil
 }
@@ -61,9 +61,14 @@ type tally struct {
 	scopes     *facts.Scopes
 	candidates []selection.Candidate
 	selected   int32
+	sources    int32
 	shared     map[string]int
+	// covered is true if some workload has the kind and the labels that the policy asks for.
+	covered bool
 	// consumed holds the labels of the sources that the selected workloads consume.
 	consumed map[source.Key]labels.Set
+	// admitted are those of them that count for some workload.
+	admitted sets.Set[source.Key]
 }
 
 // add adds the workloads of a namespace.
@@ -78,12 +83,13 @@ func (t *tally) add(ctx context.Context, namespace string, parsed policy.Policy)
 	}
 	for _, w := range list {
 		t.candidates = append(t.candidates, w.Candidate())
+		t.covered = t.covered || parsed.Covers(w.Described())
 		if !parsed.Reaches(w.Described(), policies) {
 			continue
 		}
 		t.selected++
 		t.share(parsed, policies, w.Described())
-		if err := t.addSources(ctx, w); err != nil {
+		if err := t.addSources(ctx, w, policy.Scope{Policies: []policy.Policy{parsed.For(w.Described())}}); err != nil {
 			return err
 		}
 	}
@@ -108,15 +114,24 @@ func (t *tally) share(parsed policy.Policy, policies []policy.Policy, own policy
 }
 
 // addSources adds the existing sources of a workload.
-func (t *tally) addSources(ctx context.Context, w *workload.Workload) error {
-	for _, reference := range w.References() {
+func (t *tally) addSources(ctx context.Context, w *workload.Workload, scope policy.Scope) error {
+	references, err := t.scopes.References(ctx, w, scope)
+	if err != nil {
+		return err
+	}
+	for _, reference := range references {
 		key := source.Key{Namespace: w.Key.Namespace, Source: reference.Source}
 		metadata, err := t.scopes.Sources.Metadata(ctx, key)
 		if err != nil {
 			return err
 		}
-		if metadata != nil {
-			t.consumed[key] = metadata.Labels
+		if metadata == nil {
+			continue
+		}
+		t.consumed[key] = metadata.Labels
+		if scope.AdmitsSource(source.Described(reference, metadata)) && !t.admitted.Has(key) {
+			t.admitted.Insert(key)
+			t.sources++
 		}
 	}
 	return nil

@@ -24,7 +24,7 @@ func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
 		LogValues: func(name types.NamespacedName) []any { return []any{"policy", name.String()} },
 		Watches: slices.Concat(
 			rule{Keys: r.withSiblings, Matters: queue.Respecified}.On(r.Scopes.PolicyObjects()...),
-			rule{Keys: r.inReachOf, Matters: queue.Respecified, SkipInitial: true}.On(counted...),
+			rule{Keys: r.inReachOf, Matters: queue.Redescribed, SkipInitial: true}.On(counted...),
 		),
 	}
 }

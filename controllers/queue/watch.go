@@ -3,7 +3,9 @@ package queue
 import (
 	"context"
 	"maps"
+	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
@@ -90,6 +92,14 @@ func Written(before, after client.Object) bool {
 // down arrives as an update, possibly with the same generation.
 func Respecified(before, after client.Object) bool {
 	return before.GetUID() != after.GetUID() || before.GetGeneration() != after.GetGeneration() || Relabelled(before, after)
+}
+
+// Redescribed is Respecified for workloads and sources, which policies also tell by their annotations and owners. Only a Deployment
+// raises its generation for an annotation.
+func Redescribed(before, after client.Object) bool {
+	same := func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }
+	return Respecified(before, after) || !maps.Equal(before.GetAnnotations(), after.GetAnnotations()) ||
+		!slices.EqualFunc(before.GetOwnerReferences(), after.GetOwnerReferences(), same)
 }
 
 // Relabelled reports whether the labels changed.

@@ -132,6 +132,7 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	p := &pass{Controller: c, gathering: c.Gatherer.Begin(target), attempts: known.notes.attempts}
 	p.gathering.Sighting, p.gathering.Notes = known.sighting, known.notes.gathered
 	defer c.memory.update(key, func(r *remembered) { r.notes = notes{p.gathering.Notes, p.attempts} })
+	defer p.warnOfAnnotations(known.warned)
 	if present == nil {
 		result, err := c.releaseUnrecorded(ctx, target)
 		return result, errors.Join(err, p.requestIfStale(ctx))

@@ -26,6 +26,8 @@ type remembered struct {
 	// written is the request as KICK last wrote it, until the cache shows that version.
 	written *v1alpha1.KickRequest
 	notes   notes
+	// warned is the checksum of the last warning about annotations, zero for none.
+	warned uint32
 }
 
 // notes are handed from one pass to the next. Nothing but a pass changes them.

@@ -1,7 +1,11 @@
 package restarts
 
 import (
+	"hash/crc32"
+	"strings"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
@@ -16,5 +20,20 @@ func (p *pass) warn(old, stored *v1alpha1.KickRequest, step request.Step) {
 	}
 	if step.Stamp != "" && known.Budgets.Forbidden && known.Scope.RespectsBudgets() {
 		p.Events.BudgetsUnseen(target, stored)
+	}
+}
+
+// warnOfAnnotations tells the writer of a managed workload which annotations have no effect. It says the same thing only once.
+func (p *pass) warnOfAnnotations(warned uint32) {
+	target, scope := p.gathering.Workload, p.gathering.Facts.Scope
+	if !scope.Managed() {
+		return
+	}
+	said := strings.Join(policy.Misread(scope.Policies, target.Described()), ". ")
+	if sum := crc32.ChecksumIEEE([]byte(said)); sum != warned {
+		p.memory.update(target.Key, func(r *remembered) { r.warned = sum })
+		if said != "" {
+			p.Events.AnnotationIgnored(target.Object(), said)
+		}
 	}
 }

@@ -35,11 +35,11 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 	)
 	for _, kind := range source.Kinds() { // Policies select sources by their labels, and Helm tells by labels how far a release is.
 		consumers := func(ctx context.Context, object client.Object) ([]workload.Key, error) {
-			keys, err := keysOf(c.workloads.Consumers(ctx, object.GetNamespace(), source.KeyOf(kind, object).Source))
+			keys, err := c.concerned(ctx, source.KeyOf(kind, object))
 			waiting, failure := c.awaiting(ctx, helm.Recorded(object.GetNamespace(), object.GetLabels()))
 			return append(keys, waiting...), errors.Join(err, failure)
 		}
-		watches = append(watches, rule{Keys: consumers, Matters: queue.Relabelled, SkipInitial: true}.On(source.Metadata(kind))...)
+		watches = append(watches, rule{Keys: consumers, Matters: queue.Redescribed, SkipInitial: true}.On(source.Metadata(kind))...)
 	}
 	return queue.Loop[workload.Key]{
 		Name: "kickrequest", Workers: c.Workers, Reconciler: queue.RetryRaces(c.reconcile), Watches: watches, Waker: &c.Waker,
@@ -127,9 +127,20 @@ func (c *Controller) WakeWaitingForOwners(ctx context.Context) {
 	}
 }
 
+// concerned lists the workloads that consume a source, and those whose honoured annotations name it.
+func (c *Controller) concerned(ctx context.Context, key source.Key) ([]workload.Key, error) {
+	consumers, err := c.workloads.Consumers(ctx, key.Namespace, key.Source)
+	listers, failure := c.workloads.Listers(ctx, key.Namespace, key.Source)
+	unconcerned := func(w *workload.Workload) bool {
+		scope, err := c.Gatherer.Scopes.Of(ctx, w)
+		return err == nil && !scope.Lists(key.Source)
+	}
+	return keysOf(append(consumers, slices.DeleteFunc(listers, unconcerned)...), errors.Join(err, failure))
+}
+
 // WakeConsumers queues every workload that consumes a source.
 func (c *Controller) WakeConsumers(ctx context.Context, key source.Key) {
-	keys, err := keysOf(c.workloads.Consumers(ctx, key.Namespace, key.Source))
+	keys, err := c.concerned(ctx, key)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "find the consumers of a source", "source", key.String())
 	}

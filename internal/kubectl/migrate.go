@@ -97,18 +97,16 @@ func (m migrationReader) listIfAllowed(ctx context.Context, what string, list cl
 	return nil
 }
 
-// managedWorkloads lists the workloads of the kinds that KICK restarts.
+// managedWorkloads lists the workloads of the kinds that a policy selects by default.
 func (m migrationReader) managedWorkloads(ctx context.Context) ([]migrate.Workload, error) {
 	list, err := m.Workloads().InNamespace(ctx, string(m.In(m.everywhere)))
 	if err != nil {
 		return nil, err
 	}
-	workloads := make([]migrate.Workload, len(list))
-	for i, w := range list {
-		workloads[i] = migrate.Workload{
-			Namespace: w.Key.Namespace, Kind: string(w.Key.Kind), Name: w.Key.Name, Labels: w.Labels(),
-			Annotations: w.Object().GetAnnotations(), TemplateAnnotations: w.TemplateAnnotations(),
-			Consumes: migrate.Consumed(w.PodSpec()), Paused: w.Rollout().Paused,
+	var workloads []migrate.Workload
+	for _, w := range list {
+		if w.Key.Kind != v1alpha1.ArgoRollout { // Rollouts count whether KICK is set up for them or not.
+			workloads = append(workloads, migrate.WorkloadOf(w))
 		}
 	}
 	return workloads, nil
@@ -153,7 +151,7 @@ func (m migrationReader) namespaceLabels(ctx context.Context) (map[string]labels
 	return found, nil
 }
 
-// unmanaged are the kinds of workloads that Reloader restarts and KICK does not, with the place of their Pod templates.
+// unmanaged are the kinds of workloads that Reloader restarts and a policy does not select by default, with the place of their Pod templates.
 var unmanaged = []struct {
 	schema.GroupVersionKind
 	template []string
@@ -164,7 +162,7 @@ var unmanaged = []struct {
 	{schema.GroupVersionKind{Group: "apps.openshift.io", Version: "v1", Kind: "DeploymentConfig"}, []string{"spec", "template"}},
 }
 
-// unmanagedWorkloads lists the workloads of the kinds that KICK does not restart.
+// unmanagedWorkloads lists the workloads of those kinds.
 func (m migrationReader) unmanagedWorkloads(ctx context.Context) ([]migrate.Workload, error) {
 	var workloads []migrate.Workload
 	for _, kind := range unmanaged {

@@ -187,6 +187,7 @@ func previewWorkloads(ctx context.Context, cluster *connection.Cluster, p v1alph
 		report.Workloads = append(report.Workloads, preview.Workload{
 			Name: shown(w.Key), Sources: of.Sources, Verdict: of.Verdict, FirstSight: of.FirstSight, Decision: of.Decision,
 			Others: slices.DeleteFunc(reaching, func(other string) bool { return other == name }), Warning: held[w.Key],
+			Advice: append(of.Warnings, preview.OfGenerated(of.Sources)...),
 		})
 		if hazard := w.Manifest().Hazard(); hazard.Cause != "" {
 			report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("%s: %s", shown(w.Key), hazard))
@@ -245,8 +246,7 @@ func trialsUnder(policies []policy.Policy, workloads []*workload.Workload, repor
 		if !takesPart {
 			continue
 		}
-		for _, reference := range w.References() {
-			name := reference.String()
+		for _, name := range report.Following(shown(w.Key), w.References()) {
 			peers[name], places[name] = append(peers[name], peer), max(places[name], consumer.Scope.Canaries())
 		}
 	}

@@ -11,6 +11,7 @@ import (
 const (
 	EventCertificateEndsFirst = "CertificateEndsFirst"
 	EventBudgetsUnseen        = "DisruptionBudgetsUnseen"
+	EventAnnotationIgnored    = "AnnotationIgnored"
 	EventImmutableRecreated   = "ImmutableSourceRecreated"
 )
 
@@ -29,4 +30,9 @@ func (e *Events) BudgetsUnseen(workload runtime.Object, request *v1alpha1.KickRe
 // ImmutableRecreated says that Pods may run on a kubelet's copy of a source that no longer exists.
 func (e *Events) ImmutableRecreated(workload runtime.Object, request *v1alpha1.KickRequest, caveat string) {
 	e.Recorder.Eventf(workload, request, corev1.EventTypeWarning, EventImmutableRecreated, actionRestart, "%s", note(caveat))
+}
+
+// AnnotationIgnored says which annotations of a workload have no effect, and what to write.
+func (e *Events) AnnotationIgnored(workload runtime.Object, advice string) {
+	e.Recorder.Eventf(workload, nil, corev1.EventTypeWarning, EventAnnotationIgnored, actionEvaluate, "%s", note(advice))
 }

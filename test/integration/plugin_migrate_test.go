@@ -57,7 +57,7 @@ var _ = Describe("kubectl kick migrate", func() {
 			})
 		create(ctx, secret(namespace, "db", "1"), info, all, out, rollout)
 		printed := shows(ctx, "migrate", "-n", namespace)
-		Expect(printed).To(And(ContainSubstring("--auto-reload-all"), ContainSubstring("rollout/front: KICK restarts Deployments")))
+		Expect(printed).To(And(ContainSubstring("--auto-reload-all"), ContainSubstring("rollout/front: a policy restarts a Rollout only")))
 		kubectl(ctx, "apply", "-f", rawManifest(printed))
 		settled(ctx, &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reload"}}, 1, 1)
 		Expect(shows(ctx, "migrate", "-n", namespace)).To(Equal(printed), "what is applied already keeps its name")

@@ -73,7 +73,7 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 		return err
 	}
 	created := g.Workload.Object().GetCreationTimestamp().Time
-	g.Facts.Namespace, g.Facts.Stamp = g.Workload.Key.Namespace, g.Workload.Stamp()
+	g.Facts.Namespace, g.Facts.Stamp, g.Facts.Owner = g.Workload.Key.Namespace, g.Workload.Stamp(), g.Workload.Owner()
 	g.Facts.Peers, g.Facts.Budgets.PodsRead, g.Facts.ProgressedAt = nil, false, time.Time{}
 	if g.Sighting.shows(g.Workload) {
 		g.Facts.ProgressedAt = g.Now().Add(-g.Local.Since(g.Sighting.progressedAt))
@@ -157,6 +157,7 @@ func (g *Gathering) supplyPods(ctx context.Context, late bool) (err error) {
 		list = g.inspection.LatePods
 	}
 	evidence.Pods, err = list(ctx)
+	evidence.Pods = freshness.Declaring(evidence.Pods, g.Facts.References)
 	evidence.PodsRead, g.mounted.pods = err == nil, g.inspection.Listed
 	g.judgeMounts()
 	return err
@@ -191,7 +192,7 @@ func (g *Gathering) supplyLive(ctx context.Context) error {
 		if anew := g.Facts.Evidence; anew.PodsRead { // The rotations were judged on these Pods.
 			evidence.Pods, evidence.PodsRead, evidence.PodsLate = anew.Pods, true, false
 		}
-		evidence.Rollout = live.Rollout()
+		evidence.Rollout, evidence.Pods = live.Rollout(), freshness.Declaring(evidence.Pods, g.Facts.References)
 		g.Facts.Evidence = evidence
 	} else {
 		g.Facts.Stragglers = nil

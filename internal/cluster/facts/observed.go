@@ -17,9 +17,10 @@ import (
 
 // observeSources takes the records of the sources in the workload's scope.
 func (g *Gathering) observeSources(ctx context.Context) error {
-	g.Facts.Observed, g.Facts.References = newObserved(), g.Workload.References()
-	if !g.Facts.Scope.Managed() {
-		return nil
+	references, err := g.Scopes.References(ctx, g.Workload, g.Facts.Scope)
+	g.Facts.Observed, g.Facts.References = newObserved(), references
+	if err != nil || !g.Facts.Scope.Managed() {
+		return err
 	}
 	for _, reference := range g.Facts.References {
 		key := source.Key{Namespace: g.Workload.Key.Namespace, Source: reference.Source}
@@ -32,7 +33,7 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 			return err
 		case metadata == nil && reference.Required:
 			g.Facts.Missing = append(g.Facts.Missing, fmt.Sprintf("the %s %s", key.Kind, key.Name))
-		case metadata != nil && g.Facts.Scope.AdmitsSource(source.Described(key.Source, metadata)):
+		case metadata != nil && g.Facts.Scope.AdmitsSource(source.Described(reference, metadata)):
 			g.observe(reference, metadata, g.Scopes.Records.Get(key))
 		}
 	}

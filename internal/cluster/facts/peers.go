@@ -2,7 +2,6 @@ package facts
 
 import (
 	"context"
-	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
@@ -56,12 +55,7 @@ func (n *neighbourhood) reference(w *workload.Workload, name deps.Source) deps.R
 	if n.references[w.Key] == nil {
 		n.references[w.Key] = w.References()
 	}
-	sorted := n.references[w.Key]
-	if i, found := slices.BinarySearchFunc(sorted, name, deps.Reference.Compare); found {
-		return sorted[i]
-	}
-	reference, _ := w.Reference(name) // The workload has changed meanwhile.
-	return reference
+	return deps.Find(n.references[w.Key], name)
 }
 
 func (g *Gathering) shared(ctx context.Context, key source.Key, around *neighbourhood) (shared canary.Shared, err error) {
@@ -76,7 +70,7 @@ func (g *Gathering) shared(ctx context.Context, key source.Key, around *neighbou
 	if metadata == nil || record == nil {
 		return shared, workload.ErrMoved // The source was deleted during this pass.
 	}
-	consumers, err := g.Scopes.consumersUnder(ctx, around.policies, key, source.Described(key.Source, metadata))
+	consumers, err := g.Scopes.consumersUnder(ctx, around.policies, key, metadata)
 	if err != nil {
 		return shared, err
 	}

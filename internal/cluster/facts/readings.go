@@ -39,14 +39,18 @@ func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading,
 	if err != nil {
 		return nil, err
 	}
+	references, err := s.References(ctx, w, scope)
+	if err != nil {
+		return nil, err
+	}
 	var readings []Reading
-	for _, reference := range w.References() {
+	for _, reference := range references {
 		key := source.Key{Namespace: w.Key.Namespace, Source: reference.Source}
 		metadata, err := s.Sources.Metadata(ctx, key)
 		if err != nil {
 			return nil, err
 		}
-		if metadata == nil || !scope.AdmitsSource(source.Described(key.Source, metadata)) {
+		if metadata == nil || !scope.AdmitsSource(source.Described(reference, metadata)) {
 			continue
 		}
 		reading := Reading{Source: key.Source, Written: metadata.ResourceVersion}

@@ -59,37 +59,8 @@ func (s *Scopes) Of(ctx context.Context, w *workload.Workload) (policy.Scope, er
 func ChangeFor(
 	scope policy.Scope, reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record,
 ) (time.Time, map[string]time.Time) {
-	if scope.ByKey(source.Described(reference.Source, metadata)) {
+	if scope.ByKey(source.Described(reference, metadata)) {
 		return record.Consumed(reference)
 	}
 	return record.ChangedAt, nil
-}
-
-// Consumers returns the workloads that consume a source and have a policy that covers it.
-func (s *Scopes) Consumers(ctx context.Context, key source.Key, metadata metav1.Object) ([]Consumer, error) {
-	policies, err := s.Policies(ctx, key.Namespace)
-	if err != nil || len(policies) == 0 {
-		return nil, err
-	}
-	return s.consumersUnder(ctx, policies, key, source.Described(key.Source, metadata))
-}
-
-func (s *Scopes) consumersUnder(ctx context.Context, policies []policy.Policy, key source.Key, of policy.Source) ([]Consumer, error) {
-	workloads, err := s.Workloads.Consumers(ctx, key.Namespace, key.Source)
-	if err != nil {
-		return nil, err
-	}
-	var consumers []Consumer
-	for _, w := range workloads {
-		if scope := policy.ScopeOf(policies, w.Described()); scope.Managed() && scope.AdmitsSource(of) {
-			consumers = append(consumers, Consumer{Workload: w, Scope: scope})
-		}
-	}
-	return consumers, nil
-}
-
-// Consumer is a managed workload with its scope.
-type Consumer struct {
-	Workload *workload.Workload
-	Scope    policy.Scope
 }

@@ -3,6 +3,8 @@ package source
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -10,50 +12,67 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/intern"
+	"github.com/kick-dev/kick/internal/core/foreign"
 )
 
 // entry is the cached form of a source. Clusters have many more Secrets and ConfigMaps than anybody consumes, and a whole
 // metav1.ObjectMeta takes five times the memory.
 type entry struct {
-	// ObjectMeta is shared by all sources with the same namespace and writers. It is never modified.
+	// ObjectMeta is shared by all sources with the same namespace, writers and marks. It is never modified.
 	*metav1.ObjectMeta
 	name    string
 	version string
 	labels  map[string]string
 	// lastWrite is the result of LastWrite, in seconds since 1970.
 	lastWrite int64
+	// controller is the UID of the owner that controls the source. A pointer keeps an entry within 64 bytes.
+	controller *types.UID
 }
 
-// Slim is a cache transform. It keeps the name, version and labels of a source, its writers and their last write. Only a
-// Cache can read the result.
+// Slim is a cache transform. It keeps the name, version and labels of a source, its writers and their last write, the UID of
+// its controller, and Reloader's marks. Only a Cache can read the result.
 func Slim(object any) (any, error) {
 	metadata, ok := object.(*metav1.PartialObjectMetadata)
 	if !ok {
 		return object, nil
 	}
-	key := metadata.Namespace + "\x00" + Writers(metadata)
-	return &entry{
+	key := metadata.Namespace + "\x00" + Writers(metadata) + "\x00" + strings.Join(marksOf(metadata), ",")
+	slim := &entry{
 		ObjectMeta: sharedMeta.Share(key, func(string) *metav1.ObjectMeta { return newSharedMeta(metadata) }),
 		name:       metadata.Name,
 		version:    metadata.ResourceVersion,
 		labels:     intern.Map(metadata.Labels),
 		lastWrite:  LastWrite(metadata).Unix(),
-	}, nil
+	}
+	if controller := metav1.GetControllerOfNoCopy(metadata); controller != nil {
+		slim.controller = new(controller.UID)
+	}
+	return slim, nil
 }
 
-// sharedMeta holds the shared metadata, by namespace and writers.
+// marksOf lists the annotations of Reloader that are set on a source.
+func marksOf(metadata *metav1.PartialObjectMetadata) []string {
+	unset := func(mark string) bool { return metadata.Annotations[mark] != "true" }
+	return slices.DeleteFunc([]string{foreign.IgnoreAnnotation, foreign.MatchAnnotation}, unset)
+}
+
+// sharedMeta holds the shared metadata, by namespace, writers and marks.
 var sharedMeta intern.Pool[*metav1.ObjectMeta]
 
 func newSharedMeta(metadata *metav1.PartialObjectMetadata) *metav1.ObjectMeta {
 	shared := &metav1.ObjectMeta{Namespace: intern.String(metadata.Namespace)}
 	if writers := Writers(metadata); writers != "" {
 		shared.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: intern.String(writers)}}
+	}
+	for _, mark := range marksOf(metadata) {
+		metav1.SetMetaDataAnnotation(shared, mark, "true")
 	}
 	return shared
 }
@@ -66,6 +85,14 @@ func (e *entry) GetResourceVersion() string { return e.version }
 
 // GetLabels implements metav1.Object.
 func (e *entry) GetLabels() map[string]string { return e.labels }
+
+// GetOwnerReferences implements metav1.Object. It returns the controller alone, and only its UID.
+func (e *entry) GetOwnerReferences() []metav1.OwnerReference {
+	if e.controller == nil {
+		return nil
+	}
+	return []metav1.OwnerReference{{UID: *e.controller, Controller: new(true)}}
+}
 
 // GetObjectMeta implements metav1.ObjectMetaAccessor.
 func (e *entry) GetObjectMeta() metav1.Object { return e }
@@ -82,7 +109,7 @@ func (e *entry) DeepCopyObject() runtime.Object {
 // metadata of the source as the API server would return it, as far as it is kept.
 func (e *entry) metadata() metav1.ObjectMeta {
 	whole := *e.ObjectMeta
-	whole.Name, whole.ResourceVersion, whole.Labels = e.name, e.version, e.labels
+	whole.Name, whole.ResourceVersion, whole.Labels, whole.OwnerReferences = e.name, e.version, e.labels, e.GetOwnerReferences()
 	writers := metav1.ManagedFieldsEntry{Time: &metav1.Time{Time: time.Unix(e.lastWrite, 0)}}
 	if len(whole.ManagedFields) > 0 {
 		writers.Manager = whole.ManagedFields[0].Manager
@@ -106,7 +133,7 @@ func (c *Cache) NewInformer(
 	if !ok {
 		return toolscache.NewSharedIndexInformer(lists, example, resync, indexers)
 	}
-	// Only the records of Helm releases are listed, so no index of namespaces is needed.
+	// The index of namespaces is left to indexNamespaces.
 	informer := toolscache.NewSharedIndexInformer(lists, example, resync, toolscache.Indexers{releaseIndex: recordedRelease})
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -127,7 +154,7 @@ func kindOf(object runtime.Object) (v1alpha1.SourceKind, bool) {
 	return kind, Known(kind)
 }
 
-// Reader returns a reader for the metadata of single sources, and of the records of Helm releases.
+// Reader returns a reader for the metadata of single sources, of a namespace, and of the records of Helm releases.
 // Each read waits until the informer has its first list.
 func (c *Cache) Reader(informers cache.Informers) client.Reader {
 	return &cacheReader{Cache: c, informers: informers}

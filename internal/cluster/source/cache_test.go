@@ -175,7 +175,7 @@ func TestSlimSourcesShareEqualValues(t *testing.T) {
 	if got := slim(t, stored("bank", "db")).GetNamespace(); got != "bank" {
 		t.Errorf("of another namespace: %q", got)
 	}
-	if size := reflect.TypeOf(first).Elem().Size(); size > 56 {
+	if size := reflect.TypeOf(first).Elem().Size(); size > 64 {
 		t.Errorf("each takes %d bytes and its strings, and there are very many", size)
 	}
 }

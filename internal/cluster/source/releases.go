@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -17,9 +18,8 @@ import (
 func (r *Reader) Release(ctx context.Context, id helm.ID) (helm.Release, error) {
 	release := helm.Release{ID: id}
 	for _, kind := range Kinds() {
-		var records metav1.PartialObjectMetadataList
-		records.APIVersion, records.Kind = "v1", string(kind)+"List"
-		if err := r.Cache.List(ctx, &records, client.InNamespace(id.Namespace), client.MatchingLabels(id.Labels())); err != nil {
+		records := metadataList(kind)
+		if err := r.Cache.List(ctx, records, client.InNamespace(id.Namespace), client.MatchingLabels(id.Labels())); err != nil {
 			return helm.Release{ID: id}, fmt.Errorf("list the records of the Helm release %s: %w", id, err)
 		}
 		for i := range records.Items {
@@ -41,23 +41,29 @@ func recordedRelease(object any) ([]string, error) {
 	return nil, nil
 }
 
-// List implements client.Reader for the lists that Release makes.
+// List implements client.Reader for the lists that Release and InNamespace make.
 func (r *cacheReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	records, is := list.(*metav1.PartialObjectMetadataList)
 	asked := (&client.ListOptions{}).ApplyOptions(options)
-	if !is || asked.LabelSelector == nil {
-		return errors.New("list the cache of sources: it lists the records of Helm releases alone")
+	if !is || asked.Namespace == "" {
+		return errors.New("list the cache of sources: it lists metadata within one namespace alone")
 	}
 	kind := v1alpha1.SourceKind(strings.TrimSuffix(records.Kind, "List"))
 	if _, err := r.informers.GetInformer(ctx, Metadata(kind)); err != nil {
 		return fmt.Errorf("wait for the first list of sources of kind %s: %w", kind, err)
 	}
-	id := helm.ID{Namespace: asked.Namespace}
-	id.Name, _ = asked.LabelSelector.RequiresExactMatch("name")
+	index, value := toolscache.NamespaceIndex, asked.Namespace
+	if asked.LabelSelector != nil {
+		id := helm.ID{Namespace: asked.Namespace}
+		id.Name, _ = asked.LabelSelector.RequiresExactMatch("name")
+		index, value = releaseIndex, id.String()
+	} else if err := r.indexNamespaces(kind); err != nil {
+		return err
+	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	for _, indexer := range r.indexers[kind] {
-		found, err := indexer.ByIndex(releaseIndex, id.String())
+		found, err := indexer.ByIndex(index, value)
 		if err != nil {
 			return fmt.Errorf("read the cache of sources of kind %s: %w", kind, err)
 		}

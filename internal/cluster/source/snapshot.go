@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"strings"
 	"sync"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -54,8 +55,7 @@ func (s *Snapshots) list(ctx context.Context, keys []Key, known map[Key]answer) 
 	}
 	listed := map[string]*metav1.PartialObjectMetadata{}
 	for next, more := "", true; more; more = next != "" {
-		page := &metav1.PartialObjectMetadataList{}
-		page.SetGroupVersionKind(schema.GroupVersionKind{Version: "v1", Kind: string(all.Kind) + "List"})
+		page := metadataList(all.Kind)
 		if err := s.Live.List(ctx, page, client.InNamespace(all.Namespace), client.Limit(pageSize), client.Continue(next)); err != nil {
 			s.note(all, err)
 			return false // The single requests show the error, if they meet it too.
@@ -123,4 +123,18 @@ func (s snapshot) Get(ctx context.Context, name client.ObjectKey, object client.
 		into.ObjectMeta = got.metadata.ObjectMeta
 	}
 	return got.err
+}
+
+// List implements client.Reader. It keeps what it has listed, which saves a request for each source that a pattern matches.
+func (s snapshot) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	kind := v1alpha1.SourceKind(strings.TrimSuffix(list.GetObjectKind().GroupVersionKind().Kind, "List"))
+	err := s.Reader.List(ctx, list, options...)
+	if listed, isMetadata := list.(*metav1.PartialObjectMetadataList); isMetadata && err == nil {
+		for i := range listed.Items {
+			if key := KeyOf(kind, &listed.Items[i]); s.known[key] == (answer{}) {
+				s.known[key] = answer{metadata: &listed.Items[i]}
+			}
+		}
+	}
+	return err
 }

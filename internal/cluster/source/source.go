@@ -54,8 +54,10 @@ func KeyOf(kind v1alpha1.SourceKind, object client.Object) Key {
 }
 
 // Described is a source as policies see it.
-func Described(name deps.Source, metadata metav1.Object) policy.Source {
-	described := policy.Source{Source: name, Labels: metadata.GetLabels(), Annotations: metadata.GetAnnotations()}
+func Described(reference deps.Reference, metadata metav1.Object) policy.Source {
+	described := policy.Source{
+		Source: reference.Source, Origin: reference.Origin, Labels: metadata.GetLabels(), Annotations: metadata.GetAnnotations(),
+	}
 	if controller := metav1.GetControllerOfNoCopy(metadata); controller != nil {
 		described.Controller = controller.UID
 	}

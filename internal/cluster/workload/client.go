@@ -46,7 +46,7 @@ func References(object client.Object) []string {
 	for _, reference := range workload.References() {
 		values = append(values, reference.String())
 	}
-	return values
+	return append(values, workload.listed()...)
 }
 
 // Cached returns the workload from the cache, nil if there is none.
@@ -97,6 +97,9 @@ func (c *Client) index(ctx context.Context, namespace string) error {
 	for _, w := range all {
 		for _, reference := range w.References() {
 			consumers[reference.Source] = append(consumers[reference.Source], w)
+		}
+		if anySource := (deps.Source{Name: anyName}); w.Lists() {
+			consumers[anySource] = append(consumers[anySource], w)
 		}
 	}
 	if c.indexed == nil {

@@ -1,16 +1,79 @@
 package workload
 
-import "github.com/kick-dev/kick/internal/core/deps"
+import (
+	"context"
+	"slices"
 
-// References are the sources that the Pod template consumes.
-func (w *Workload) References() []deps.Reference { return deps.Extract(w.PodSpecs()...) }
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
-// Reference is the use the Pod template makes of a source. It reports false for a source it does not consume.
-func (w *Workload) Reference(source deps.Source) (deps.Reference, bool) {
-	for _, reference := range w.References() {
-		if reference.Source == source {
-			return reference, true
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/foreign"
+)
+
+// References are the sources that the Pod template consumes, and those that the workload declares.
+func (w *Workload) References() []deps.Reference {
+	return deps.With(deps.Extract(w.PodSpecs()...), deps.Declared, deps.Declarations(w.object.GetAnnotations())...)
+}
+
+// Reference is the use that the workload makes of a source. If it consumes no such source, only another tool's annotation can name it.
+func (w *Workload) Reference(source deps.Source) deps.Reference {
+	return deps.Find(w.References(), source)
+}
+
+// anyName stands for the patterns of a workload in the ReferenceIndex. No source has this name.
+const anyName = "*"
+
+func listedValue(source deps.Source) string { return "listed/" + source.String() }
+
+// listed returns the values of the ReferenceIndex for the sources that the annotations of other tools list.
+func (w *Workload) listed() (values []string) {
+	for _, tool := range []v1alpha1.Tool{v1alpha1.Reloader, v1alpha1.Wave} {
+		spelled, open := foreign.TriggersOf(tool, w.Described().Annotated()).Listed()
+		for _, kind := range open {
+			spelled = append(spelled, deps.Source{Kind: kind, Name: anyName})
+		}
+		for _, source := range spelled {
+			values = append(values, listedValue(source))
 		}
 	}
-	return deps.Reference{}, false
+	return values
+}
+
+// Lists reports whether the annotations of other tools list any source.
+func (w *Workload) Lists() bool { return len(w.listed()) > 0 }
+
+// Listers returns the workloads whose annotations for other tools may name a source, from the cache. The policies say whether that counts.
+func (c *Client) Listers(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
+	if c.Unindexed {
+		return c.Consumers(ctx, namespace, deps.Source{Name: anyName})
+	}
+	spelling, err := c.spelling(ctx, namespace, source)
+	if err != nil {
+		return nil, err
+	}
+	matching, err := c.spelling(ctx, namespace, deps.Source{Kind: source.Kind, Name: anyName})
+	return Union(spelling, matching), err
+}
+
+// Spelled reports whether the annotation of another tool spells out the name of a source, from the cache.
+func (c *Client) Spelled(ctx context.Context, namespace string, source deps.Source) (bool, error) {
+	spelling, err := c.spelling(ctx, namespace, source)
+	return len(spelling) > 0, err
+}
+
+func (c *Client) spelling(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
+	return c.list(ctx, client.InNamespace(namespace), client.MatchingFields{ReferenceIndex: listedValue(source)})
+}
+
+// Union appends the workloads of the second list that the first one lacks.
+func Union(first, second []*Workload) []*Workload {
+	if len(second) == 0 {
+		return first
+	}
+	known := map[Key]bool{}
+	for _, w := range first {
+		known[w.Key] = true
+	}
+	return append(first, slices.DeleteFunc(second, func(w *Workload) bool { return known[w.Key] })...)
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/intern"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/foreign"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -33,9 +35,7 @@ func Slim(object any) (any, error) {
 	template := workload.template()
 	slim := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{ResourceVersion: rollout.Digest(template)}}
 	slim.Labels = intern.Map(template.Labels)
-	if stamp := workload.Stamp(); stamp != "" {
-		slim.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: stamp}
-	}
+	slim.Annotations = slimAnnotations(template.Annotations)
 	slim.Spec.Volumes = slimVolumes(template.Spec.Volumes)
 	slim.Spec.InitContainers = slimContainers(template.Spec.InitContainers, slim.Spec.Volumes)
 	slim.Spec.Containers = slimContainers(template.Spec.Containers, slim.Spec.Volumes)
@@ -53,6 +53,19 @@ func slimMetadata(object client.Object) {
 		delete(annotations, corev1.LastAppliedConfigAnnotation)
 	}
 	object.SetAnnotations(intern.Map(annotations))
+}
+
+// slimAnnotations keeps the stamp of a Pod template, and the annotations that name sources or are meant to.
+func slimAnnotations(annotations map[string]string) (slim map[string]string) {
+	for name, value := range annotations {
+		if name == v1alpha1.RestartedAtAnnotation && value != "" || foreign.Instructs(name) || deps.MeantAsDeclaration(name) {
+			if slim == nil {
+				slim = map[string]string{}
+			}
+			slim[intern.String(name)] = value
+		}
+	}
+	return slim
 }
 
 // slimContainers drops the containers that read no source, such as most sidecars. Even an empty container takes much memory.

@@ -48,6 +48,8 @@ type Facts struct {
 	Live bool
 	// Writes are the last writes of others to the workload, where they are known.
 	Writes []rollout.Write
+	// Owner names the object that owns the workload, such as the resource of an operator. It is empty for none.
+	Owner string
 	// Hazard is what works against the stamp in the manifest of the workload. It is known when Writes are.
 	Hazard gitops.Hazard
 	// ProgressedAt is when the counts of the rollout last got better, or later. It is zero if unknown.

@@ -3,7 +3,6 @@ package assess
 import (
 	"slices"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
@@ -44,15 +43,11 @@ func (a Assessment) Review() Review {
 	return r
 }
 
-// ofServiceAccounts are the ConfigMaps that clusters add to every Pod with its token. Their clients read them again by themselves.
-var ofServiceAccounts = []string{"kube-root-ca.crt", "openshift-service-ca.crt"}
-
 func unfollowed(s *subject) (sources []deps.Source) {
 	for _, pod := range s.evidence.Pods {
 		for _, fetch := range pod.Fetches {
 			named := func(reference deps.Reference) bool { return reference.Source == fetch.Source }
-			standard := fetch.Kind == v1alpha1.ConfigMap && slices.Contains(ofServiceAccounts, fetch.Name)
-			if pod.LeavesBy.IsZero() && !standard && !slices.ContainsFunc(s.facts.References, named) {
+			if pod.LeavesBy.IsZero() && !slices.ContainsFunc(s.facts.References, named) {
 				sources = append(sources, fetch.Source)
 			}
 		}

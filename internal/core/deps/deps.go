@@ -33,6 +33,8 @@ const (
 	Environment Channel = iota
 	// Volume is written by the kubelet before the first container of the Pod starts, and refreshed some time after a change.
 	Volume
+	// Unspecified is the channel of a source that an annotation names. The container reads it at its start, perhaps through the API.
+	Unspecified
 )
 
 // Reader is a container that consumes a source, by one channel. The empty container name stands for every
@@ -45,6 +47,7 @@ type Reader struct {
 // Reference is one source a template consumes, however often it refers to it.
 type Reference struct {
 	Source
+	Origin Origin
 	// Readers are the containers that consume the source, sorted and without repetition.
 	Readers []Reader
 	// Whole is true if every key of the source is consumed. Otherwise Keys lists the consumed keys, sorted.
@@ -57,6 +60,14 @@ type Reference struct {
 
 // Reads reports whether a key of the source is consumed.
 func (r Reference) Reads(key string) bool { return r.Whole || slices.Contains(r.Keys, key) }
+
+// Find returns the reference to a source among sorted references. A source that they lack has the origin Foreign.
+func Find(references []Reference, source Source) Reference {
+	if i, found := slices.BinarySearchFunc(references, source, Reference.Compare); found {
+		return references[i]
+	}
+	return With(nil, Foreign, source)[0]
+}
 
 // Extract returns the sources that a Pod, or a Pod template, consumes through env, envFrom, secret, configMap and projected
 // volumes, in containers, init containers and sidecars, sorted by source. Image pull secrets, service account

@@ -28,6 +28,11 @@ func runsOf(pod *corev1.Pod, arrived time.Time) Runs {
 		lag = max(0, arrived.Sub(accepted.Time))
 	}
 	runs := Runs{}
+	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
+		for i := range containers {
+			runs[containers[i].Name] = Run{} // The kubelet may have reported nothing yet.
+		}
+	}
 	for i, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		var run Run
 		for _, ended := range []*corev1.ContainerStateTerminated{status.State.Terminated, status.LastTerminationState.Terminated} {

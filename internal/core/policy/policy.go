@@ -3,9 +3,11 @@ package policy
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/utils/ptr"
@@ -70,10 +72,13 @@ type Policy struct {
 	namespaces   matcher
 	workloads    matcher
 	dependencies matcher
-}
 
-// IgnoreLabel on a source, with the value "true", keeps its changes from counting, whatever the policies say.
-const IgnoreLabel = "kick.dev/ignore"
+	honor            []v1alpha1.Tool
+	ignoresGenerated bool
+	// asks and owners are those of one workload. For sets them.
+	asks   []ask
+	owners []metav1.OwnerReference
+}
 
 // Parse checks the spec of a policy and parses it. All faults are returned at once, with the path of each field. A fault in
 // a selector makes the policy select nothing. A fault in the schedule keeps it closed.
@@ -97,6 +102,7 @@ func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.Error
 		workloads:    labels.Nothing(),
 		dependencies: labels.Nothing(),
 	}
+	parsed.honor, parsed.ignoresGenerated = spec.Discovery.Honor, spec.Discovery.GeneratedSources == v1alpha1.SourcesIgnore
 	parsed.Provider = cmp.Or(spec.GitOps.Provider, v1alpha1.ProviderNone)
 	parsed.RequireReconciled = ptr.Deref(spec.GitOps.RequireReconciled, true)
 	windows, scheduleFaults := schedule.Parse(spec.Schedule.Windows, field.NewPath("spec", "schedule", "windows"))
@@ -147,12 +153,20 @@ func (p Policy) SelectsKind(kind v1alpha1.WorkloadKind) bool {
 	return p.kinds == nil || slices.Contains(p.kinds, kind)
 }
 
-// SelectsWorkload reports whether the policy manages a workload.
-func (p Policy) SelectsWorkload(workload Workload) bool {
+// Covers reports whether a workload has the kind and the labels that the policy asks for.
+func (p Policy) Covers(workload Workload) bool {
 	return p.SelectsKind(workload.Kind) && p.workloads.Matches(workload.Labels)
 }
 
-// AdmitsSource reports whether changes of a source count for the policy.
-func (p Policy) AdmitsSource(source Source) bool {
-	return !p.OnlyRestrains && source.Labels[IgnoreLabel] != "true" && p.dependencies.Matches(source.Labels)
+// SelectsWorkload reports whether the policy manages a workload. Under honor, an annotation has to switch the workload on.
+func (p Policy) SelectsWorkload(workload Workload) bool {
+	return p.Covers(workload) && (!p.Honors() || len(p.For(workload).asks) > 0)
+}
+
+// Narrowing says why the policy selects nothing although its workloadSelector matches. Covered is true if it covers some workload.
+func (p Policy) Narrowing(covered bool) string {
+	if covered {
+		return "spec.discovery.honor: selects nothing, because the annotations of these tools switch on none of the matching workloads"
+	}
+	return fmt.Sprintf("spec.discovery.kinds: selects nothing, because no matching workload has one of the kinds %s", p.kinds)
 }

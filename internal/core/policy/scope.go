@@ -34,7 +34,7 @@ func ScopeOf(policies []Policy, workload Workload) Scope {
 	rank := 0
 	for _, policy := range policies {
 		if policy.SelectsWorkload(workload) {
-			if selected = append(selected, policy); !policy.OnlyRestrains {
+			if selected = append(selected, policy.For(workload)); !policy.OnlyRestrains {
 				rank = max(rank, policy.rank())
 			}
 		}
@@ -86,9 +86,6 @@ func (s Scope) WaitsForHelm() bool { return s.any(func(p Policy) bool { return !
 func (s Scope) AcceptsDowntime() bool {
 	return !s.any(func(p Policy) bool { return !p.AcceptsDowntime && !p.OnlyRestrains })
 }
-
-// FollowsCSI reports whether any policy restarts the workload for rotations by the Secrets Store CSI driver.
-func (s Scope) FollowsCSI() bool { return s.any(func(p Policy) bool { return p.FollowsCSI }) }
 
 // Canaries is how many canaries may try a change at once: the smallest number that a policy asks for, zero if none asks.
 func (s Scope) Canaries() (fewest int) {

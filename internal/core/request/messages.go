@@ -26,9 +26,17 @@ const (
 const anyToolsRemedy = "if a tool did that, stop it from replacing the workload (Replace=true, force) and drop an empty annotations: " +
 	"from its Pod template; failing that, see docs/gitops.md for how to exclude it from what that tool resets"
 
+// ownersRemedy is for a workload whose manifest an operator writes.
+const ownersRemedy = "%s owns the workload, and its operator may reset the Pod template; restart through that owner and leave the " +
+	"workload out of the policy, or set discovery.generatedSources: Ignore if the operator reloads its own sources"
+
 // whyGone names the likely remover of the stamp, with the cause and the remedy as far as the manifest shows them.
 func whyGone(facts *assess.Facts, stamp string) string {
-	return remover(facts.Writes, stamp) + "; " + cmp.Or(facts.Hazard.String(), anyToolsRemedy)
+	remedy := cmp.Or(facts.Hazard.String(), anyToolsRemedy)
+	if facts.Owner != "" {
+		remedy = fmt.Sprintf(ownersRemedy, facts.Owner)
+	}
+	return remover(facts.Writes, stamp) + "; " + remedy
 }
 
 // awaited describes the progress of a rollout and its known obstacles.

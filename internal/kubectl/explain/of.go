@@ -31,6 +31,8 @@ type Input struct {
 	Standings map[deps.Source]SourceState
 	// Unseen lists what the plugin could not read.
 	Unseen []string
+	// Warnings name the annotations of the workload that have no effect.
+	Warnings []string
 	// Blind is true if the change times could not be read at all, so that nothing can be decided.
 	Blind bool
 	// Guessed is true if the user may not read some source. It is then unknown whether the source exists and KICK has read it.
@@ -49,6 +51,8 @@ func (in Input) Status() *v1alpha1.KickRequestStatus {
 type SourceState struct {
 	Standing Standing
 	Detail   string
+	// GeneratedBy names the owner of the workload that controls the source, if any.
+	GeneratedBy string
 }
 
 // Of makes the report.
@@ -57,7 +61,7 @@ func Of(in Input) Report {
 		Namespace: in.Namespace, Workload: strings.ToLower(string(in.Kind)) + "/" + in.Name, Now: in.Now, Unseen: in.Unseen,
 		Policies: in.Facts.Scope.Names(), Force: ForceOf(in.Facts.Scope),
 		Rollout: rolloutOf(in.Facts.Evidence.Rollout.Concerning(in.Facts.Evidence.Revision)),
-		Sources: sourcesOf(in),
+		Sources: sourcesOf(in), Warnings: in.Warnings,
 	}
 	if !in.Facts.Scope.Managed() {
 		r.Policies = nil
@@ -78,9 +82,8 @@ func Of(in Input) Report {
 	r.Verdict = verdictOf(in, explanation.Review)
 	r.FirstSight = explanation.OnFirstSights()
 	for _, source := range explanation.Unfollowed {
-		r.Sources = append(r.Sources, Source{
-			Name: source.String(), Standing: NotCovered, Detail: "only the Pods name it, not the template; KICK does not follow it",
-		})
+		detail := fmt.Sprintf("only the Pods name it; to follow it, annotate the workload with %s: %s", deps.ExtraSources, declaring(in, source))
+		r.Sources = append(r.Sources, Source{Name: source.String(), Standing: NotCovered, Detail: detail})
 	}
 	r.Gate = linksOf(in, explanation)
 	r.Decision = decisionOf(in, explanation)
@@ -128,7 +131,7 @@ func sourcesOf(in Input) []Source {
 			Name: reference.String(), Standing: Counts, ReadBy: readBy(reference), Writers: in.Facts.Writers[reference.Source],
 		}
 		if stand, odd := in.Standings[reference.Source]; odd {
-			source.Standing, source.Detail = stand.Standing, stand.Detail
+			source.Standing, source.Detail, source.GeneratedBy = stand.Standing, stand.Detail, stand.GeneratedBy
 		}
 		if at, known := in.Facts.Changes[reference.Source]; known {
 			source.ChangedAt = &at
@@ -152,16 +155,22 @@ func sourcesOf(in Input) []Source {
 func readBy(reference deps.Reference) []string {
 	var readers []string
 	for _, reader := range reference.Readers {
-		readers = append(readers, cmp.Or(reader.Container, "every container")+" ("+channel(reader.Channel)+")")
+		readers = append(readers, cmp.Or(reader.Container, "every container")+" ("+channels[reader.Channel]+")")
 	}
 	return readers
 }
 
-func channel(c deps.Channel) string {
-	if c == deps.Environment {
-		return "env"
+var channels = map[deps.Channel]string{deps.Environment: "env", deps.Volume: "volume", deps.Unspecified: "annotation"}
+
+// declaring is the value of the annotation that declares one more source.
+func declaring(in Input, source deps.Source) string {
+	var entries []string
+	for _, reference := range in.Facts.References {
+		if reference.Origin == deps.Declared {
+			entries = append(entries, reference.Entry())
+		}
 	}
-	return "volume"
+	return strings.Join(append(entries, source.Entry()), ", ")
 }
 
 func evidenceOf(lines []freshness.Line) []Evidence {

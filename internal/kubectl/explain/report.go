@@ -32,6 +32,8 @@ type Report struct {
 	Decision   Decision `json:"decision"`
 	// History lists the last restarts, newest first.
 	History []v1alpha1.RestartRecord `json:"history,omitempty"`
+	// Warnings name the annotations of the workload that have no effect, and say what to write.
+	Warnings []string `json:"warnings,omitempty"`
 	// Unseen lists what the plugin could not read, and how that limits the report.
 	Unseen []string `json:"unseen,omitempty"`
 }
@@ -70,6 +72,8 @@ type Source struct {
 	ReadBy  []string `json:"readBy,omitempty"`
 	Writers string   `json:"writers,omitempty"`
 	Detail  string   `json:"detail,omitempty"`
+	// GeneratedBy names the owner of the workload that controls the source.
+	GeneratedBy string `json:"generatedBy,omitempty"`
 }
 
 // Evidence says whether the Pods carry one change, and gives the proof.

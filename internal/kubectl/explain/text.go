@@ -23,6 +23,7 @@ func (r Report) WriteText(out io.Writer) error {
 		}
 		row("  Rollout:", r.Rollout)
 	})
+	w.List("Warnings", r.Warnings)
 	w.List("Not seen", r.Unseen)
 	r.writeHistory(w)
 	r.writeSources(w)
@@ -100,6 +101,9 @@ func (r Report) writeSources(w *text.Writer) {
 				keys = strings.Join(source.Keys, ",")
 			}
 			note := source.Detail
+			if source.GeneratedBy != "" {
+				note = strings.TrimPrefix(note+"; controlled by "+source.GeneratedBy, "; ")
+			}
 			if note == "" && source.Writers != "" {
 				note = "written by " + source.Writers
 			}

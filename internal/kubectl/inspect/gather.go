@@ -47,7 +47,8 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	return explain.Input{
 		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
 		Settings: Settings(i.installed), Request: present, Facts: gathered,
-		Standings: sources.bySource, Unseen: r.notes, Blind: blind, Guessed: sources.guessed,
+		Standings: sources.bySource, Unseen: append(r.notes, sources.unlisted()...), Blind: blind, Guessed: sources.guessed,
+		Warnings: sources.warnings,
 	}, nil
 }
 
@@ -189,7 +190,7 @@ func (r *factReader) noteMissingLedger(gathered assess.Facts, fromRequest int) (
 	case r.HasLedger() || r.previews() || !gathered.Scope.Managed():
 	case fromRequest > 0:
 		r.note("without the ledger, the change times come from the request of the workload")
-	case len(r.target.References()) > 0:
+	case len(gathered.References) > 0:
 		r.note("without the ledger, the change times are unknown and the Pods cannot be judged")
 		return true
 	}

@@ -21,6 +21,9 @@ type standings struct {
 	bySource map[deps.Source]explain.SourceState
 	// guessed is true if the user may not read some source.
 	guessed bool
+	owners  []metav1.OwnerReference
+	// warnings name the annotations of the workload that have no effect.
+	warnings []string
 }
 
 // read reads the metadata of each source and determines its standing.
@@ -29,7 +32,16 @@ func (s *standings) read(ctx context.Context, scopes *facts.Scopes, target *work
 	if err != nil {
 		return err
 	}
-	for _, reference := range target.References() {
+	references, err := scopes.References(ctx, target, scope)
+	if err != nil {
+		return err
+	}
+	policies, err := scopes.Policies(ctx, target.Key.Namespace)
+	if err != nil {
+		return err
+	}
+	s.owners, s.warnings = target.Described().Owners, policy.Misread(policies, target.Described())
+	for _, reference := range references {
 		key := source.Key{Namespace: target.Key.Namespace, Source: reference.Source}
 		metadata, err := scopes.Sources.Metadata(ctx, key)
 		if apierrors.IsForbidden(err) {
@@ -41,7 +53,7 @@ func (s *standings) read(ctx context.Context, scopes *facts.Scopes, target *work
 		if metadata != nil {
 			s.records.written[reference.Source] = metadata
 		}
-		if state := s.standing(reference, key, metadata, scope); state.Standing != explain.Counts {
+		if state := s.standing(reference, key, metadata, scope); state != (explain.SourceState{Standing: explain.Counts}) {
 			s.bySource[reference.Source] = state
 		}
 	}
@@ -60,9 +72,27 @@ func (s *standings) standing(
 		return explain.SourceState{Standing: explain.Ignored, Detail: "has the label " + policy.IgnoreLabel}
 	case !scope.Managed():
 		return explain.SourceState{Standing: explain.NotCovered, Detail: "no policy selects the workload"}
-	case !scope.AdmitsSource(source.Described(key.Source, metadata)):
-		return explain.SourceState{Standing: explain.NotCovered, Detail: "no dependencySelector of the policies selects it"}
 	}
+	described := source.Described(reference, metadata)
+	state := s.recorded(key, metadata)
+	if omission := scope.Omission(described); omission != policy.Admitted {
+		state = explain.SourceState{Standing: explain.NotCovered, Detail: omissions[omission]}
+	}
+	if owner := policy.Generator(s.owners, described); owner != nil {
+		state.GeneratedBy = owner.Kind + " " + owner.Name
+	}
+	return state
+}
+
+var omissions = map[policy.Omission]string{
+	policy.Unselected: "no dependencySelector of the policies selects it",
+	policy.Unasked:    "the annotations that the policies honour do not ask for it",
+	policy.Excluded:   "an annotation of Reloader excludes or ignores it",
+	policy.Generated:  "an owner of the workload generates it, and the policies have generatedSources: Ignore",
+}
+
+// recorded is the standing of a source that counts.
+func (s *standings) recorded(key source.Key, metadata *metav1.PartialObjectMetadata) explain.SourceState {
 	record := s.records.Get(key)
 	switch {
 	case record == nil && s.records.ledger == nil:
@@ -80,10 +110,23 @@ func (s *standings) standing(
 func (s *standings) unseen(key source.Key, refusal error) *observation.Record {
 	s.bySource[key.Source] = explain.SourceState{Standing: explain.Unseen, Detail: reasonOf(refusal)}
 	s.guessed = true
+	if key.Name == facts.AnySource {
+		return nil
+	}
 	record := s.records.Get(key)
 	if record == nil {
 		return nil
 	}
 	s.bySource[key.Source] = explain.SourceState{Standing: explain.Counts, Detail: "you may not read its metadata; the time is KICK's"}
 	return record
+}
+
+// unlisted names the kinds of sources that a pattern may match, and that the user may not list.
+func (s *standings) unlisted() (notes []string) {
+	for _, kind := range source.Kinds() {
+		if _, refused := s.bySource[deps.Source{Kind: kind, Name: facts.AnySource}]; refused {
+			notes = append(notes, "which "+string(kind)+"s the patterns in the annotations match: you may not list them")
+		}
+	}
+	return notes
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // Cluster is the input of a migration.
@@ -49,10 +51,36 @@ type Workload struct {
 	Paused bool
 }
 
+// WorkloadOf takes the fields from a workload that was read from the API server.
+func WorkloadOf(w *workload.Workload) Workload {
+	return Workload{
+		Namespace: w.Key.Namespace, Kind: string(w.Key.Kind), Name: w.Key.Name, Labels: w.Labels(),
+		Annotations: w.Object().GetAnnotations(), TemplateAnnotations: w.TemplateAnnotations(),
+		Consumes: Consumed(w.PodSpec()), Paused: w.Rollout().Paused,
+	}
+}
+
 // String is the name as commands take it.
 func (w Workload) String() string { return strings.ToLower(w.Kind) + "/" + w.Name }
 
-func (w Workload) restartable() bool { return workload.Known(v1alpha1.WorkloadKind(w.Kind)) }
+// restartable reports whether a policy without kinds can select the workload.
+func (w Workload) restartable() bool {
+	return slices.Contains(policy.KindsOf(&v1alpha1.Discovery{}), v1alpha1.WorkloadKind(w.Kind))
+}
+
+func (w Workload) described() policy.Workload {
+	return policy.Workload{
+		Namespace: w.Namespace, Kind: v1alpha1.WorkloadKind(w.Kind), Labels: w.Labels,
+		Annotations: w.Annotations, PodAnnotations: w.TemplateAnnotations,
+	}
+}
+
+func (w Workload) annotated() foreign.Annotated { return w.described().Annotated() }
+
+func has(annotations map[string]string, name string) bool {
+	_, ok := annotations[name]
+	return ok
+}
 
 // Source is the metadata of a Secret or ConfigMap.
 type Source struct {
@@ -62,8 +90,8 @@ type Source struct {
 	Annotations map[string]string
 }
 
-// SecretProviderClass is what volumes of the Secrets Store CSI driver refer to. Reloader can restart for it, and KICK does not.
-const SecretProviderClass v1alpha1.SourceKind = "SecretProviderClass"
+// SecretProviderClass is what volumes of the Secrets Store CSI driver refer to. Reloader can restart for it.
+const SecretProviderClass = v1alpha1.SecretProviderClass
 
 // Migration is the result: a plan for each namespace.
 type Migration struct {

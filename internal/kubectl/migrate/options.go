@@ -11,6 +11,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/internal/core/foreign"
 )
 
 // options are the flags of Reloader, under the names by which it publishes them.
@@ -28,48 +30,10 @@ type options struct {
 	NamespaceSelectors []string `json:"namespaceSelectors"`
 	SourceSelectors    []string `json:"resourceSelectors"`
 
-	// The names of its annotations.
-	Auto             string `json:"reloaderAutoAnnotation"`
-	Search           string `json:"autoSearchAnnotation"`
-	Match            string `json:"searchMatchAnnotation"`
-	Ignore           string `json:"ignoreResourceAnnotation"`
-	PausePeriod      string `json:"pauseDeploymentAnnotation"`
-	PausedAt         string `json:"pauseDeploymentTimeAnnotation"`
-	RolloutStrategy  string `json:"rolloutStrategyAnnotation"`
-	SecretAuto       string `json:"secretReloaderAutoAnnotation"`
-	SecretReload     string `json:"secretUpdateOnChangeAnnotation"`
-	SecretExclude    string `json:"secretExcludeReloaderAnnotation"`
-	ConfigMapAuto    string `json:"configmapReloaderAutoAnnotation"`
-	ConfigMapReload  string `json:"configmapUpdateOnChangeAnnotation"`
-	ConfigMapExclude string `json:"configmapExcludeReloaderAnnotation"`
-	ClassAuto        string `json:"secretProviderClassReloaderAutoAnnotation"`
-	ClassReload      string `json:"secretProviderClassUpdateOnChangeAnnotation"`
-	ClassExclude     string `json:"secretProviderClassExcludeReloaderAnnotation"`
+	foreign.Names
 }
 
-// domain is part of the name of every annotation of Reloader that no flag has renamed.
-const domain = "reloader.stakater.com"
-
-func defaults() options {
-	return options{
-		Auto:             domain + "/auto",
-		Search:           domain + "/search",
-		Match:            domain + "/match",
-		Ignore:           domain + "/ignore",
-		PausePeriod:      "deployment." + domain + "/pause-period",
-		PausedAt:         "deployment." + domain + "/paused-at",
-		RolloutStrategy:  domain + "/rollout-strategy",
-		SecretAuto:       "secret." + domain + "/auto",
-		SecretReload:     "secret." + domain + "/reload",
-		SecretExclude:    "secrets.exclude." + domain + "/reload",
-		ConfigMapAuto:    "configmap." + domain + "/auto",
-		ConfigMapReload:  "configmap." + domain + "/reload",
-		ConfigMapExclude: "configmaps.exclude." + domain + "/reload",
-		ClassAuto:        "secretproviderclass." + domain + "/auto",
-		ClassReload:      "secretproviderclass." + domain + "/reload",
-		ClassExclude:     "secretproviderclasses.exclude." + domain + "/reload",
-	}
-}
+func defaults() options { return options{Names: foreign.Usual()} }
 
 // Assumed stands in for a Reloader that was not found. It has the default annotation names and every integration enabled.
 func Assumed() Reloader {

@@ -2,12 +2,14 @@ package migrate
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/foreign"
 )
 
 // Reloader is an installation of Stakater Reloader.
@@ -89,4 +91,21 @@ func (r *Reloader) sourceSelector() string {
 
 func (r *Reloader) restartsEverything() bool {
 	return r.AutoReloadAll && r.Only == nil && r.WebhookURL == "" && len(r.IgnoredSources) == 0
+}
+
+// triggers are those of the kinds of sources that Reloader looks at.
+func (r *Reloader) triggers(w Workload) foreign.Triggers {
+	found := r.Triggers(w.annotated(), r.AutoReloadAll)
+	maps.DeleteFunc(found, func(kind v1alpha1.SourceKind, _ foreign.Trigger) bool { return !r.watches(kind) })
+	return found
+}
+
+// coversFutureSources reports whether Reloader also restarts for sources that the Pod template consumes in the future.
+func coversFutureSources(triggers foreign.Triggers) bool {
+	for kind, one := range triggers {
+		if kind != SecretProviderClass && (one.Auto || one.Unasked) {
+			return true
+		}
+	}
+	return false
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/foreign"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -33,11 +34,11 @@ func Consumed(spec *corev1.PodSpec) []deps.Source {
 
 // unconsumed lists the sources that an annotation names but the Pod template does not consume. If no visible source matches, it
 // returns the pattern itself.
-func (p place) unconsumed(w Workload, r *Reloader, kind v1alpha1.SourceKind, name pattern) []string {
-	found := slices.ContainsFunc(w.Consumes, func(s deps.Source) bool { return s.Kind == kind && name.MatchString(s.Name) })
+func (p place) unconsumed(w Workload, r *Reloader, kind v1alpha1.SourceKind, name foreign.Pattern) []string {
+	found := slices.ContainsFunc(w.Consumes, func(s deps.Source) bool { return s.Kind == kind && name.Matches(s.Name) })
 	var names []string
 	for source, seen := range p.sources {
-		if source.Kind != kind || !name.MatchString(source.Name) {
+		if source.Kind != kind || !name.Matches(source.Name) {
 			continue
 		}
 		found = true
@@ -46,7 +47,7 @@ func (p place) unconsumed(w Workload, r *Reloader, kind v1alpha1.SourceKind, nam
 		}
 	}
 	if !found {
-		return []string{name.text}
+		return []string{name.Text}
 	}
 	return names
 }
@@ -99,7 +100,7 @@ func (p place) leaveOut(covered []verdict, said *gaps) []string {
 			}
 			ignored = ignored || value == "true"
 			needed = needed || value != "true" && slices.Contains(v.reads, key)
-			if complaint := onlyTrue(value); complaint != "" {
+			if complaint := foreign.OnlyTrue(value); complaint != "" {
 				said.add(name, v.by.Ignore+": "+complaint)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/foreign"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -81,25 +82,25 @@ func (p place) judgeReloader(w Workload, r *Reloader) verdict {
 	asks := r.triggers(w)
 	if reason := r.whyIgnored(w, p.labels, p.labelled); reason != "" {
 		left := verdict{left: true}
-		if asks.asked() {
+		if asks.Asked() {
 			left.gap("it has annotations of Reloader, which %s: nothing restarts it, and no policy selects it", reason)
 		}
 		return left
 	}
-	v := verdict{gaps: r.misread(w)}
+	v := verdict{gaps: r.Misread(w.annotated())}
 	effect := p.effect(w, r, asks)
 	if !w.restartable() {
-		if asks.asked() || len(effect.both)+len(effect.classes) > 0 {
-			v.gap("KICK restarts Deployments, StatefulSets and DaemonSets; a %s it leaves alone: %s", w.Kind, instead[w.Kind])
+		if asks.Asked() || len(effect.both)+len(effect.classes) > 0 {
+			v.gap("%s", leftAlone(w))
 		}
 		return v
 	}
-	v.covered = len(effect.both) > 0 || len(effect.kick) == 0 && asks.coversFutureSources()
+	v.covered = len(effect.both) > 0 || len(effect.kick) == 0 && coversFutureSources(asks)
 	if v.covered {
 		v.by, v.terms = r, terms{pause: v.pause(w, r), sources: r.sourceSelector()}
 		v.terms.rest = r.AutoReloadAll && v.terms.pause == 0
 	}
-	v.differences(effect, asks.asked())
+	v.differences(effect, asks.Asked())
 	if w.Paused && has(w.Annotations, r.PausedAt) {
 		v.gap("Reloader has paused it, and KICK restarts no paused Deployment: before Reloader goes, wait until it is resumed, or run "+
 			"kubectl rollout resume %s -n %s", w, w.Namespace)
@@ -107,12 +108,19 @@ func (p place) judgeReloader(w Workload, r *Reloader) verdict {
 	return v
 }
 
+// leftAlone says what to do for a workload of a kind that the policies do not select.
+func leftAlone(w Workload) string {
+	if w.Kind == string(v1alpha1.ArgoRollout) {
+		return "a policy restarts a Rollout only with Rollout in discovery.kinds: add that, or use `kubectl kick migrate --honor`"
+	}
+	return fmt.Sprintf("KICK restarts Deployments, StatefulSets and DaemonSets; a %s it leaves alone: %s", w.Kind, instead[w.Kind])
+}
+
 // instead gives advice for the kinds that KICK does not restart.
 var instead = map[string]string{
 	"CronJob": "its next run reads what is new then, and `kubectl create job --from=cronjob/NAME` starts one at once, " +
 		"as Reloader does",
 	"Job":              "to have it run again with what is new, delete it and create it anew, as Reloader does",
-	"Rollout":          "keep Reloader for it, or run `kubectl argo rollouts restart NAME` after a change",
 	"DeploymentConfig": "make it a Deployment, or run `oc rollout latest dc/NAME` after a change",
 }
 
@@ -125,11 +133,11 @@ type effect struct {
 	classes []string
 }
 
-func (p place) effect(w Workload, r *Reloader, asks triggers) effect {
+func (p place) effect(w Workload, r *Reloader, asks foreign.Triggers) effect {
 	var e effect
 	for _, source := range w.Consumes {
 		seen, known := p.sources[source]
-		fires := asks.fires(source, !known || seen.Annotations[r.Match] == "true")
+		fires := asks.Fires(source, !known || seen.Annotations[r.Match] == "true")
 		switch {
 		case source.Kind == SecretProviderClass:
 			if fires {
@@ -143,14 +151,14 @@ func (p place) effect(w Workload, r *Reloader, asks triggers) effect {
 		}
 	}
 	for kind, one := range asks {
-		for _, named := range one.named {
+		for _, named := range one.Named() {
 			beyond := p.unconsumed(w, r, kind, named)
 			if kind == SecretProviderClass {
 				e.classes = append(e.classes, beyond...)
 				continue
 			}
 			for _, name := range beyond {
-				if !slices.Contains(one.excluded, name) {
+				if !slices.Contains(one.Excluded, name) {
 					e.reloader = append(e.reloader, fmt.Sprintf("the %s %s", kind, name))
 				}
 			}
@@ -164,11 +172,12 @@ func (p place) effect(w Workload, r *Reloader, asks triggers) effect {
 // differences says where Reloader and KICK do not restart the workload for the same sources.
 func (v *verdict) differences(e effect, asked bool) {
 	for _, named := range e.reloader {
-		v.gap("%s is named, and the Pod template does not refer to it: KICK restarts for what containers read", named)
+		v.gap("%s is named, and the Pod template does not refer to it: declare it in the annotation %s, or use --honor",
+			named, deps.ExtraSources)
 	}
 	if len(e.classes) > 0 {
-		v.gap("with --enable-csi-integration Reloader restarts it for the SecretProviderClass %s; KICK restarts for Secrets and "+
-			"ConfigMaps: have the driver write a Secret, too (secretObjects), and let the containers refer to that",
+		v.gap("with --enable-csi-integration Reloader restarts it for the SecretProviderClass %s; KICK does "+
+			"with discovery.secretsStoreCSI: Follow",
 			strings.Join(e.classes, ", "))
 	}
 	switch {

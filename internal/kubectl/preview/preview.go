@@ -12,6 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/schedule"
+	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -66,6 +67,24 @@ type Workload struct {
 	Decision explain.Decision `json:"decision"`
 	// Warning says what may keep its restart from completing.
 	Warning string `json:"warning,omitempty"`
+	// Advice is about its annotations and its sources.
+	Advice []string `json:"advice,omitempty"`
+}
+
+// OfGenerated warns of the sources that count although an owner of the workload generates them.
+func OfGenerated(sources []explain.Source) []string {
+	var names []string
+	owner := ""
+	for _, source := range sources {
+		if source.GeneratedBy != "" && counts(source) {
+			names, owner = append(names, source.Name), source.GeneratedBy
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("its owner %s generates %s, and may reload that itself; if so, set spec.discovery.generatedSources: Ignore",
+		owner, words.Some(names))}
 }
 
 // ScheduleOf says when a schedule is open.
@@ -166,6 +185,9 @@ func (r Report) writeWorkloads(w *text.Writer) {
 	for _, workload := range r.Workloads {
 		if workload.Warning != "" {
 			w.Line("Warning: %s: %s", workload.Name, workload.Warning)
+		}
+		for _, advice := range workload.Advice {
+			w.Line("Warning: %s: %s", workload.Name, advice)
 		}
 	}
 	for _, name := range r.Released {

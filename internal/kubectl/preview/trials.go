@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -35,10 +37,28 @@ func TrialOf(source string, peers []canary.Peer, n int) Trial {
 // Counts reports whether changes of a source would count for one of the workloads.
 func (r Report) Counts(source string) bool {
 	return slices.ContainsFunc(r.Workloads, func(w Workload) bool {
-		return slices.ContainsFunc(w.Sources, func(s explain.Source) bool {
-			return s.Name == source && s.Standing != explain.Ignored && s.Standing != explain.NotCovered
-		})
+		return slices.ContainsFunc(w.Sources, func(s explain.Source) bool { return s.Name == source && counts(s) })
 	})
+}
+
+// Following names the sources of a workload. For a workload of another policy it goes by the references.
+func (r Report) Following(workload string, references []deps.Reference) (names []string) {
+	if i := slices.IndexFunc(r.Workloads, func(w Workload) bool { return w.Name == workload }); i >= 0 {
+		for _, source := range r.Workloads[i].Sources {
+			if counts(source) && !strings.HasPrefix(source.Name, string(v1alpha1.Manual)) {
+				names = append(names, source.Name)
+			}
+		}
+		return names
+	}
+	for _, reference := range references {
+		names = append(names, reference.String())
+	}
+	return names
+}
+
+func counts(s explain.Source) bool {
+	return s.Standing != explain.Ignored && s.Standing != explain.NotCovered
 }
 
 func (r Report) writeTrials(w *text.Writer) {

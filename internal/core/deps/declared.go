@@ -1,0 +1,151 @@
+package deps
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// ExtraSources is the annotation by which a workload declares sources that no container names.
+const ExtraSources = "kick.dev/extra-sources"
+
+// MostNamed is how many entries of one annotation count.
+const MostNamed = 500
+
+// Origin says what names a source.
+type Origin int
+
+// The origins.
+const (
+	// Template: only the Pod template names the source.
+	Template Origin = iota
+	// Declared: ExtraSources names it.
+	Declared
+	// Foreign: only the annotation of another tool names it.
+	Foreign
+)
+
+// With adds sources that an annotation names to sorted references. Such a source is optional and read as a whole. The annotation of
+// another tool leaves a reference as it is, because Reloader's lists usually choose among the sources of the template.
+func With(references []Reference, origin Origin, sources ...Source) []Reference {
+	if len(sources) == 0 {
+		return references
+	}
+	all, reader := collector{}, Reader{Channel: Unspecified}
+	for _, reference := range references {
+		reference.Readers = slices.Clone(reference.Readers)
+		all[reference.Source] = &reference
+	}
+	for _, source := range sources {
+		if origin == Declared || all[source] == nil {
+			all.add(source, reader, true).Origin = origin
+		}
+	}
+	return all.references()
+}
+
+// Declarations returns the sources that the annotations of a workload declare. It skips the entries that Typos names.
+func Declarations(annotations map[string]string) []Source {
+	sources, _ := parseDeclarations(annotations[ExtraSources])
+	return sources
+}
+
+// Entry is the source as ExtraSources names it.
+func (s Source) Entry() string { return strings.ToLower(string(s.Kind)) + "/" + s.Name }
+
+// kindWords are the words for kinds that kubectl accepts.
+var kindWords = map[string]v1alpha1.SourceKind{
+	"secret": v1alpha1.Secret, "secrets": v1alpha1.Secret,
+	"configmap": v1alpha1.ConfigMap, "configmaps": v1alpha1.ConfigMap, "cm": v1alpha1.ConfigMap,
+}
+
+func parseDeclarations(list string) (sources []Source, typos []string) {
+	if list == "" {
+		return nil, nil
+	}
+	list = strings.NewReplacer(" /", "/", "/ ", "/").Replace(strings.Join(strings.Fields(list), " "))
+	entries := strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
+	if len(entries) > MostNamed {
+		entries, typos = entries[:MostNamed], []string{fmt.Sprintf("only the first %d entries count", MostNamed)}
+	}
+	for _, entry := range entries {
+		if source, typo := parseEntry(entry); typo != "" {
+			typos = append(typos, Quoted(entry)+" "+typo)
+		} else {
+			sources = append(sources, source)
+		}
+	}
+	return sources, typos
+}
+
+func parseEntry(entry string) (source Source, typo string) {
+	parts := strings.Split(entry, "/")
+	kind, name := kindWords[strings.ToLower(parts[0])], parts[len(parts)-1]
+	valid, example := len(validation.IsDNS1123Subdomain(name)) == 0, "NAME"
+	if valid {
+		example = name
+	}
+	either := fmt.Sprintf("write secret/%s or configmap/%s", example, example)
+	switch {
+	case len(parts) == 1:
+		return source, "has no kind; " + either
+	case len(parts) > 2:
+		return source, "has a namespace, but only the workload's own counts; " + either
+	case kind == "":
+		return source, "begins with no kind of source; " + either + ", without a namespace"
+	case !valid:
+		return source, "has no valid name; write the exact name, in lower case and without a pattern"
+	default:
+		return Source{Kind: kind, Name: name}, ""
+	}
+}
+
+// Typos says what is wrong with the declarations among the annotations of a workload and of its Pod template, and what to write.
+func Typos(own, pod map[string]string) (typos []string) {
+	_, entries := parseDeclarations(own[ExtraSources])
+	for _, typo := range entries {
+		typos = append(typos, ExtraSources+": "+typo)
+	}
+	for _, key := range meantAsDeclarations(own) {
+		if key != ExtraSources {
+			typos = append(typos, key+": KICK does not read this annotation; write "+ExtraSources)
+		}
+	}
+	for _, key := range meantAsDeclarations(pod) {
+		typos = append(typos, key+": has no effect on the Pod template; write "+ExtraSources+" in the workload's own metadata.annotations")
+	}
+	return typos
+}
+
+func meantAsDeclarations(annotations map[string]string) (keys []string) {
+	for key := range annotations {
+		if MeantAsDeclaration(key) {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// MeantAsDeclaration reports whether the key of an annotation is ExtraSources or resembles it. No other annotation of KICK has one of
+// these words.
+func MeantAsDeclaration(key string) bool {
+	prefix, name, prefixed := strings.Cut(strings.ToLower(key), "/")
+	if !prefixed {
+		return prefix == "extra-sources"
+	}
+	return (prefix == "kick" || strings.HasPrefix(prefix, "kick.")) && (strings.Contains(name, "extra") || strings.Contains(name, "sources"))
+}
+
+// Quoted repeats a part of an annotation in a message.
+func Quoted(text string) string {
+	const longest = 120
+	return strconv.Quote(words.Cut(text, longest))
+}

@@ -1,0 +1,105 @@
+package foreign
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// Misread lists the annotations of a workload or its Pod template that probably do not have the intended effect on Reloader.
+func (n *Names) Misread(w Annotated) []string {
+	all := map[string]string{}
+	maps.Copy(all, w.Pod)
+	maps.Copy(all, w.Own)
+	known, unchanged := n.complaints(), usual.complaints()
+	var complaints []string
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		complaint := ""
+		switch about := known[name]; {
+		case about != nil:
+			complaint = about(all[name])
+		case unchanged[name] != nil:
+			complaint = "Reloader runs with another name for this annotation, and does not read it"
+		case Instructs(name):
+			complaint = deps.Quoted(all[name]) + " has no equivalent"
+		}
+		if complaint != "" {
+			complaints = append(complaints, name+": "+complaint)
+		}
+	}
+	return complaints
+}
+
+// complaints maps each annotation of Reloader to a check of its value. A check returns the empty string for a good value.
+func (n *Names) complaints() map[string]func(value string) string {
+	none := func(string) string { return "" }
+	elsewhere := func(string) string { return "it counts on Secrets and ConfigMaps alone" }
+	return map[string]func(string) string{
+		n.Auto: boolean, n.SecretAuto: boolean, n.ConfigMapAuto: boolean, n.ClassAuto: boolean,
+		n.SecretReload: expressions, n.ConfigMapReload: expressions, n.ClassReload: expressions,
+		n.SecretExclude: none, n.ConfigMapExclude: none, n.ClassExclude: none,
+		n.Search: OnlyTrue, n.Match: elsewhere, n.Ignore: elsewhere,
+		n.PausePeriod: none, n.PausedAt: none, n.RolloutStrategy: none,
+	}
+}
+
+func boolean(value string) string {
+	if _, err := strconv.ParseBool(value); err == nil || value == "" {
+		return ""
+	}
+	return deps.Quoted(value) + ` is neither true nor false, and Reloader takes it for false; write "true" if it is to be restarted`
+}
+
+// OnlyTrue checks the value of an annotation that is compared with "true". It returns the empty string for a good value.
+func OnlyTrue(value string) string {
+	if value == "true" || value == "false" || value == "" {
+		return ""
+	}
+	return deps.Quoted(value) + ` does not count, only "true" does`
+}
+
+func expressions(value string) string {
+	_, complaint := parsePatterns(value)
+	return complaint
+}
+
+// Unhonoured lists the annotations of a tool that KICK does not follow, or that the tool itself would misread. CSI is true if the policy
+// follows the Secrets Store CSI driver.
+func Unhonoured(tool v1alpha1.Tool, w Annotated, csi bool) []string {
+	if tool == v1alpha1.Wave {
+		return unhonouredOfWave(w)
+	}
+	said := usual.Misread(w)
+	if period, pauses := w.Own[usual.PausePeriod]; pauses {
+		said = append(said, fmt.Sprintf("%s: not honoured; to collect changes for %s, set restart.quietPeriod and restart.maxQuiet in a policy",
+			usual.PausePeriod, deps.Quoted(period)))
+	}
+	for _, name := range []string{usual.ClassAuto, usual.ClassReload} {
+		if !csi && (has(w.Own, name) || has(w.Pod, name)) && usual.Triggers(w, false)[v1alpha1.SecretProviderClass].Asked() {
+			said = append(said, name+": not honoured; set discovery.secretsStoreCSI: Follow in the policy")
+		}
+	}
+	return said
+}
+
+func unhonouredOfWave(w Annotated) (said []string) {
+	if complaint := OnlyTrue(w.Own[WaveUpdate]); complaint != "" {
+		said = append(said, WaveUpdate+": "+complaint)
+	}
+	for _, name := range []string{WaveConfigMaps, WaveSecrets} {
+		_, skipped := waveExtras(w, name)
+		for i := range skipped {
+			skipped[i] = deps.Quoted(skipped[i])
+		}
+		if len(skipped) > 0 && w.Own[WaveUpdate] == "true" {
+			said = append(said, fmt.Sprintf("%s: %s is not honoured; KICK follows up to %d names of the workload's own namespace",
+				name, words.Some(skipped), deps.MostNamed))
+		}
+	}
+	return said
+}

@@ -1,0 +1,45 @@
+package foreign
+
+import (
+	"strings"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// The annotations of Wave. It reads them on the workload alone.
+//
+// Source: README and pkg/core/types.go of wave-k8s/wave.
+const (
+	WavePrefix = "wave.pusher.com/"
+
+	WaveUpdate     = WavePrefix + "update-on-config-change"
+	WaveConfigMaps = WavePrefix + "extra-configmaps"
+	WaveSecrets    = WavePrefix + "extra-secrets"
+	WaveHash       = WavePrefix + "config-hash"
+	WaveStopped    = WavePrefix + "scheduling-disabled"
+)
+
+func waveTriggers(w Annotated) Triggers {
+	if w.Own[WaveUpdate] != "true" {
+		return nil
+	}
+	trigger := func(annotation string) Trigger {
+		near, _ := waveExtras(w, annotation)
+		return Trigger{Auto: true, named: func() []Pattern { return near }}
+	}
+	return Triggers{v1alpha1.Secret: trigger(WaveSecrets), v1alpha1.ConfigMap: trigger(WaveConfigMaps)}
+}
+
+// waveExtras reads a list of names, each with or without a namespace. KICK skips other namespaces: whoever edits a workload would learn
+// when any Secret changes.
+func waveExtras(w Annotated, annotation string) (near []Pattern, skipped []string) {
+	for i, entry := range Entries(w.Own[annotation]) {
+		if name := strings.TrimPrefix(entry, w.Namespace+"/"); i < deps.MostNamed && isName(name) {
+			near = append(near, Pattern{Text: name, spelled: true})
+		} else {
+			skipped = append(skipped, entry)
+		}
+	}
+	return near, skipped
+}
