@@ -54,6 +54,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		for i, pod := range old {
 			fetched(ctx, pod, "secrets", fmt.Sprintf("hmac-first-%d", i))
 		}
+		Expect(explanationOf(ctx, web)).To(ContainSubstring("secretsStoreCSI: Follow"))
 		create(ctx, followingCSI(namespace))
 		barrier(ctx, namespace)
 		restarted(ctx, 0, web)
@@ -125,7 +126,8 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 			allFetched(ctx, "mounted", web)
 		}
 		rotate(ctx, "polled", web)
-		stopped := waits(ctx, web, v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonVersionsKeepChanging)
+		says(ctx, web, v1alpha1.PhaseWaitingForGate, "kubectl kick restart still works")
+		stopped := existingRequest(ctx, web)
 		Expect(meta.IsStatusConditionTrue(stopped.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
 		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("Verdict: Stale"), ContainSubstring("Decision: wait (WaitingForGate, VersionsKeep")))
 		Expect(complains(ctx, web, "--timeout", "2s")).To(ContainSubstring("gave up waiting"))

@@ -153,6 +153,7 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 		KeyID:           under.ID,
 		Keys:            under.KeyDigests(content),
 
+		Synced:            observation.Synced(object.GetLabels()),
 		Void:              void(content),
 		Vital:             vital[content.Type],
 		Immutable:         content.Immutable,

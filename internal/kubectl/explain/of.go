@@ -192,6 +192,9 @@ func proofText(line freshness.Line) string {
 	case freshness.ByTrust:
 		return "taken as carried: the policies have adoption: Trust, and KICK met the workload or the source later"
 	case freshness.ByPods:
+		if line.Kind == v1alpha1.SecretProviderClass {
+			return "carried: no Pod's status shows a rotation since its containers started"
+		}
 		if len(line.Readings) == 0 {
 			return "carried: no Pod reads it"
 		}

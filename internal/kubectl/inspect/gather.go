@@ -18,7 +18,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
@@ -42,7 +41,7 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	if err != nil {
 		return explain.Input{}, err
 	}
-	noteMounts(&gathered, sources.bySource)
+	noteMounts(target, &gathered, sources.bySource)
 	blind := r.noteMissingLedger(gathered, known.fromRequest)
 	return explain.Input{
 		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
@@ -99,31 +98,6 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 	}
 	err := r.askOthers(ctx, g)
 	return g.Facts, err
-}
-
-// refresh takes the first facts. The Pods may be among them, and read notes later if the user may not list them.
-func refresh(ctx context.Context, g *facts.Gathering) error {
-	err := g.Refresh(ctx)
-	if apierrors.IsForbidden(err) && len(g.Facts.Mounts) > 0 {
-		return nil
-	}
-	return err
-}
-
-// noteMounts says for each class of the Secrets Store CSI driver what the statuses of the Pods show.
-func noteMounts(gathered *assess.Facts, states map[deps.Source]explain.SourceState) {
-	for _, mount := range gathered.Mounts {
-		state := explain.SourceState{Standing: explain.Counts, Detail: "no Pod's files have changed since its containers started"}
-		switch {
-		case len(mount.Stale) > 0:
-			state.Detail = "the files have changed under " + words.Some(mount.Stale)
-		case mount.Doubt != "":
-			state = explain.SourceState{Standing: explain.Unseen, Detail: "KICK cannot tell whether it has rotated: " + mount.Doubt}
-		case !gathered.Evidence.PodsRead:
-			state = explain.SourceState{Standing: explain.Unseen, Detail: "only the Pods show its rotations"}
-		}
-		states[mount.Class.Source] = state
-	}
 }
 
 // askRelease reads the Helm release. A user who may not list its records goes by the request. A preview leaves out this passing wait.
