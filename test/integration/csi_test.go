@@ -79,7 +79,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		}
 		succeededTimes(ctx, 1, web)
 		allFetched(ctx, "hmac-second", web)
-		waited(ctx, web)
+		shows(ctx, "wait", "deploy/web", "-n", namespace, "--timeout", patience.String(), "--strict")
 		barrier(ctx, namespace)
 		restarted(ctx, 1, web)
 		request := existingRequest(ctx, web)
@@ -154,7 +154,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		succeededTimes(ctx, 1, web)
 	}, NodeTimeout(patience*3))
 
-	It("is followed across KICK's downtime, and when its kind comes late or goes", longStory, func(ctx SpecContext) {
+	It("is followed across KICK's downtime", longStory, func(ctx SpecContext) {
 		young := deployment(namespace, "young", vaultVolume("secrets"))
 		create(ctx, followingCSI(namespace))
 		mounting(ctx, "1", web)
@@ -172,16 +172,30 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		succeededTimes(ctx, 1, web)
 		barrier(ctx, namespace)
 		restarted(ctx, 0, young)
+	}, NodeTimeout(patience*4))
 
-		before := kickPods(kickNamespace)
+	It("is followed when its kind comes late or goes, and nothing is claimed meanwhile", longStory, func(ctx SpecContext) {
 		removeDriver(ctx)
-		barrier(ctx, namespace)
+		scaleKick(ctx, 0)
+		DeferCleanup(func(ctx SpecContext) { scaleKick(ctx, 2) }, NodeTimeout(patience))
+		scaleKick(ctx, 1)
+		before := kickPods(kickNamespace)
+		create(ctx, web, followingCSI(namespace))
+		rolledOut(ctx, web)
+		nextSecond()
 		askByHand(ctx, web, false)
 		says(ctx, web, v1alpha1.PhaseSucceeded, "does not serve secretproviderclasspodstatuses")
-		installDriver(ctx)
-		allFetched(ctx, "2", web)
-		rotate(ctx, "3", web)
-		succeededTimes(ctx, 3, web)
+		for round := range 2 {
+			installDriver(ctx)
+			allFetched(ctx, "1", web)
+			rotate(ctx, "2", web)
+			succeededTimes(ctx, 2+2*round, web)
+			removeDriver(ctx)
+			nextSecond()
+			askByHand(ctx, web, false)
+			succeededTimes(ctx, 3+2*round, web)
+			says(ctx, web, v1alpha1.PhaseSucceeded, "KICK cannot tell whether the SecretProviderClass vault has rotated")
+		}
 		Expect(kickPods(kickNamespace)).To(Equal(before), "the manager was not restarted")
 	}, NodeTimeout(patience*5))
 
