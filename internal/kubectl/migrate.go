@@ -23,23 +23,29 @@ import (
 )
 
 func newMigrate(p *plugin) *cobra.Command {
-	var everywhere bool
+	var everywhere, honor bool
 	cmd := &cobra.Command{
 		Use:   "migrate",
 		Short: "Print the policies that replace annotations of Reloader and Wave",
 		Long: "Finds out which workloads Stakater Reloader and Wave restart, by their annotations and by the flags of Reloader, and\n" +
 			"prints the KickPolicies that take their place, as YAML that kubectl apply takes. Comments name what has no\n" +
-			"equivalent. Nothing is changed.",
-		Example: "  kubectl kick migrate -n shop > policies.yaml\n  kubectl kick migrate -A",
+			"equivalent. Nothing is changed.\n\n" +
+			"With --honor it prints one ClusterKickPolicy that follows the annotations as they stand, so that no chart needs an\n" +
+			"edit. With --honor and --namespace it prints a KickPolicy for that namespace.",
+		Example: "  kubectl kick migrate --honor > policy.yaml\n  kubectl kick migrate -n shop > policies.yaml\n  kubectl kick migrate -A",
 		Args:    cobra.NoArgs,
-		RunE: p.withSession(func(ctx context.Context, s *session, _ []string) error {
-			cluster, err := migrationReader{s, everywhere}.readCluster(ctx)
-			if err != nil {
-				return err
-			}
-			return migrate.Of(cluster).WriteYAML(p.Out)
-		}),
 	}
+	cmd.RunE = p.withSession(func(ctx context.Context, s *session, _ []string) error {
+		cluster, err := migrationReader{s, everywhere || honor && !cmd.Flags().Changed("namespace")}.readCluster(ctx)
+		if err != nil {
+			return err
+		}
+		if honor {
+			return migrate.Honoring(cluster).WriteYAML(p.Out)
+		}
+		return migrate.Of(cluster).WriteYAML(p.Out)
+	})
+	cmd.Flags().BoolVar(&honor, "honor", false, "Print one policy that honours the annotations")
 	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Look at all namespaces")
 	return cmd
 }

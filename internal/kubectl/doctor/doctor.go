@@ -79,6 +79,7 @@ func Examine(ctx context.Context, in Input) []Finding {
 		{"Integrations", checkIntegrations},
 		{"Policies", checkPolicies},
 		{"Manifests", checkManifests},
+		{"Other tools", checkOtherTools},
 		{"Requests", checkRequests},
 		{"Notifications", checkNotifications},
 	} {

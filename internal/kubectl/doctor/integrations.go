@@ -102,7 +102,9 @@ func hintAtRollouts(ctx context.Context, e *examination, asking []v1alpha1.Polic
 		}
 		for i := range list.Items {
 			rollout := &list.Items[i]
-			reaches := func(p v1alpha1.Policy) bool { return p.GetNamespace() == "" || p.GetNamespace() == rollout.GetNamespace() }
+			reaches := func(p v1alpha1.Policy) bool {
+				return p.GetNamespace() == "" || p.GetNamespace() == rollout.GetNamespace()
+			}
 			if !slices.ContainsFunc(asking, reaches) {
 				left = append(left, rollout.GetNamespace()+"/"+rollout.GetName())
 			}

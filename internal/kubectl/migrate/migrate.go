@@ -100,6 +100,8 @@ type Migration struct {
 	// Everywhere is the policy of all namespaces that need none of their own, nil for none.
 	Everywhere *v1alpha1.ClusterKickPolicy
 	Plans      []Plan
+	// honors is true if the policies go by the annotations.
+	honors bool
 }
 
 // Plan for one namespace.
@@ -123,10 +125,7 @@ func Of(c Cluster) Migration {
 	if len(c.Reloaders) == 0 {
 		c.Reloaders = []Reloader{Assumed()}
 	}
-	namespaces := map[string][]Workload{}
-	for _, w := range c.Workloads {
-		namespaces[w.Namespace] = append(namespaces[w.Namespace], w)
-	}
+	namespaces := c.byNamespace()
 	var migration Migration
 	for _, r := range c.Reloaders {
 		migration.Notes = append(migration.Notes, r.notes()...)
@@ -142,8 +141,17 @@ func Of(c Cluster) Migration {
 	return migration
 }
 
+// byNamespace groups the workloads, and sorts each group.
+func (c Cluster) byNamespace() map[string][]Workload {
+	namespaces := map[string][]Workload{}
+	byName := func(a, b Workload) int { return cmp.Compare(a.String(), b.String()) }
+	for _, w := range slices.SortedStableFunc(slices.Values(c.Workloads), byName) {
+		namespaces[w.Namespace] = append(namespaces[w.Namespace], w)
+	}
+	return namespaces
+}
+
 func (c Cluster) planOf(name string, all []Workload) Plan {
-	slices.SortFunc(all, func(a, b Workload) int { return cmp.Compare(a.String(), b.String()) })
 	here := c.namespace(name)
 	var said gaps
 	groups := map[terms][]Workload{}

@@ -54,10 +54,21 @@ func Published(namespace, published string) (Reloader, error) {
 
 // IsReloader reports whether a Deployment runs Reloader, by the name of its image.
 func IsReloader(deployment *appsv1.Deployment) bool {
+	return runsImage(deployment, "reloader", "stakater-reloader")
+}
+
+// IsWave reports whether a Deployment runs Wave. Its image has a common name, so the maker's has to be there too.
+func IsWave(deployment *appsv1.Deployment) bool {
+	return runsImage(deployment, "wave-k8s/wave", "pusher/wave")
+}
+
+// runsImage reports whether the repository of some image ends with one of the paths.
+func runsImage(deployment *appsv1.Deployment, paths ...string) bool {
 	return slices.ContainsFunc(deployment.Spec.Template.Spec.Containers, func(c corev1.Container) bool {
-		image, _, _ := strings.Cut(path.Base(c.Image), ":")
+		directory, image := path.Split(c.Image)
+		image, _, _ = strings.Cut(image, ":")
 		image, _, _ = strings.Cut(image, "@")
-		return strings.TrimPrefix(image, "stakater-") == "reloader"
+		return slices.ContainsFunc(paths, func(end string) bool { return strings.HasSuffix("/"+directory+image, "/"+end) })
 	})
 }
 

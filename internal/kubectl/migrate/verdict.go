@@ -101,11 +101,17 @@ func (p place) judgeReloader(w Workload, r *Reloader) verdict {
 		v.terms.rest = r.AutoReloadAll && v.terms.pause == 0
 	}
 	v.differences(effect, asks.Asked())
-	if w.Paused && has(w.Annotations, r.PausedAt) {
-		v.gap("Reloader has paused it, and KICK restarts no paused Deployment: before Reloader goes, wait until it is resumed, or run "+
-			"kubectl rollout resume %s -n %s", w, w.Namespace)
+	if r.hasPaused(w) {
+		v.gap("%s", pausedByReloader(w))
 	}
 	return v
+}
+
+func (r *Reloader) hasPaused(w Workload) bool { return w.Paused && has(w.Annotations, r.PausedAt) }
+
+func pausedByReloader(w Workload) string {
+	return fmt.Sprintf("Reloader has paused it, and KICK restarts no paused Deployment: before Reloader goes, wait until it is resumed, or "+
+		"run kubectl rollout resume %s -n %s", w, w.Namespace)
 }
 
 // leftAlone says what to do for a workload of a kind that the policies do not select.

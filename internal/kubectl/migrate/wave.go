@@ -10,6 +10,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/foreign"
 )
 
+const waveHasStopped = "Wave keeps its new Pods from being scheduled, since a source is missing: before Wave goes, create that source, " +
+	"or set schedulerName in the Pod template back"
+
 // judgeWave finds out whether Wave restarts the workload.
 func judgeWave(w Workload) verdict {
 	var v verdict
@@ -29,8 +32,7 @@ func judgeWave(w Workload) verdict {
 		case foreign.WaveSecrets:
 			v.extra(w.Namespace, v1alpha1.Secret, value)
 		case foreign.WaveStopped:
-			v.gap("Wave keeps its new Pods from being scheduled, since a source is missing: before Wave goes, create that source, or set " +
-				"schedulerName in the Pod template back")
+			v.gap(waveHasStopped)
 		default:
 			if strings.HasPrefix(name, foreign.WavePrefix) {
 				v.gap("%s: %s has no equivalent", name, value)

@@ -19,7 +19,10 @@ func (m Migration) WriteYAML(out io.Writer) error {
 		comment(w, "", note)
 	}
 	if m.Everywhere != nil {
-		const purpose = "Takes the place of Reloader for every workload of the selected namespaces, including future ones"
+		purpose := "Takes the place of Reloader for every workload of the selected namespaces, including future ones"
+		if m.honors {
+			purpose = "Restarts what the annotations ask for, in future workloads too. Stop the other tool once this is applied."
+		}
 		if err := writePolicy(w, purpose, m.Everywhere, m.Everywhere.Spec); err != nil {
 			return err
 		}
@@ -64,6 +67,9 @@ func specOf(made Policy) map[string]any {
 		discovery["dependencySelector"] = sources
 	}
 	spec := map[string]any{"discovery": discovery}
+	if honoring := made.Object.Spec; len(honoring.Discovery.Honor) > 0 {
+		spec = map[string]any{"discovery": honoring.Discovery, "adoption": honoring.Adoption, "guard": honoring.Guard}
+	}
 	if restart := made.Object.Spec.Restart; restart.QuietPeriod != nil {
 		spec["restart"] = map[string]any{
 			"quietPeriod": text.Duration(restart.QuietPeriod.Duration), "maxQuiet": text.Duration(restart.MaxQuiet.Duration),
