@@ -112,7 +112,7 @@ func slim(t *testing.T, object *appsv1.Deployment) *appsv1.Deployment {
 func TestSlimLeavesOutContainersThatReadNoSource(t *testing.T) {
 	full := webWithSidecars("web")
 	want := full.DeepCopy()
-	want.OwnerReferences, want.Finalizers, want.Spec.Strategy.RollingUpdate = nil, nil, nil
+	want.Finalizers, want.Spec.Strategy.RollingUpdate = nil, nil
 	want.Spec.Template.ResourceVersion = rollout.Digest(&full.Spec.Template)
 	spec := &want.Spec.Template.Spec
 	spec.InitContainers = []corev1.Container{{Name: "init", VolumeMounts: []corev1.VolumeMount{{Name: "tls", SubPath: "tls.crt"}}}}

@@ -70,7 +70,7 @@ func parseDeclarations(list string) (sources []Source, typos []string) {
 	if list == "" {
 		return nil, nil
 	}
-	list = strings.NewReplacer(" /", "/", "/ ", "/").Replace(strings.Join(strings.Fields(list), " "))
+	list = strings.NewReplacer(" / ", "/", " /", "/", "/ ", "/").Replace(strings.Join(strings.Fields(list), " "))
 	entries := strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
 	if len(entries) > MostNamed {
 		entries, typos = entries[:MostNamed], []string{fmt.Sprintf("only the first %d entries count", MostNamed)}

@@ -53,3 +53,15 @@ func TestARemovedStampNamesTheCauseThatTheManifestShows(t *testing.T) {
 		t.Errorf("the message is %q", message)
 	}
 }
+
+func TestARemovedStampNamesTheOwnerOfTheWorkload(t *testing.T) {
+	w := newWorld(t)
+	w.kick()
+	w.decide()
+	w.facts.Owner, w.facts.Stamp, w.revision = "Keycloak sso", "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
+	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.decide()
+	if message := w.status.Conditions[0].Message; !strings.Contains(message, "Keycloak sso owns the workload") {
+		t.Errorf("message %q", message)
+	}
+}

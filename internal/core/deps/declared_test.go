@@ -1,0 +1,64 @@
+package deps_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+func TestDeclarationsAsPeopleTypeThem(t *testing.T) {
+	for _, text := range []string{
+		"secret/licence,configmap/flags", " Secret/licence ,\n\tcm/flags,\n", "secrets/licence ConfigMaps/flags", "secret / licence; cm/flags",
+	} {
+		own := map[string]string{deps.ExtraSources: text}
+		if got := fmt.Sprint(deps.Declarations(own), deps.Typos(own, nil)); got != "[Secret/licence ConfigMap/flags] []" {
+			t.Errorf("%q gives %s", text, got)
+		}
+	}
+}
+
+func TestATypoInADeclarationSaysWhatToWrite(t *testing.T) {
+	type set = map[string]string
+	for _, tc := range []struct {
+		own, pod set
+		says     string
+		counts   int
+	}{
+		{set{deps.ExtraSources: "licence, cm/flags"}, nil, `"licence" has no kind; write secret/licence or configmap/licence`, 1},
+		{set{deps.ExtraSources: "secert/licence"}, nil, "write secret/licence or", 0},
+		{set{deps.ExtraSources: "shop/licence"}, nil, "without a namespace", 0},
+		{set{deps.ExtraSources: "secret/shop/licence"}, nil, "has a namespace", 0},
+		{set{deps.ExtraSources: "secret/tls-.*"}, nil, "without a pattern", 0},
+		{set{deps.ExtraSources: "secret/"}, nil, "has no valid name", 0},
+		{set{deps.ExtraSources: "secret/" + strings.Repeat("x", 9000)}, nil, "x…", 0},
+		{set{deps.ExtraSources: strings.Repeat("cm/a,", 501)}, nil, "only the first 500", 500},
+		{set{"kick.dev/extra-source": "cm/a"}, nil, "write kick.dev/extra-sources", 0},
+		{set{"kick.io/extraSources": "cm/a"}, nil, "write kick.dev/extra-sources", 0},
+		{set{"wave.pusher.com/extra-secrets": "a"}, set{deps.ExtraSources: "cm/a"}, "the workload's own metadata.annotations", 0},
+	} {
+		typos := deps.Typos(tc.own, tc.pod)
+		if len(typos) != 1 || !strings.Contains(typos[0], tc.says) || len(deps.Declarations(tc.own)) != tc.counts {
+			t.Errorf("%.80v: %q, want %q and %d sources", tc.own, typos, tc.says, tc.counts)
+		}
+	}
+}
+
+func TestAnAnnotationAddsOptionalSourcesAsAWhole(t *testing.T) {
+	db, licence := deps.Source{Kind: v1alpha1.Secret, Name: "db"}, deps.Source{Kind: v1alpha1.Secret, Name: "licence"}
+	app, anybody := deps.Reader{Container: "app"}, deps.Reader{Channel: deps.Unspecified}
+	read := deps.Reference{Source: db, Readers: []deps.Reader{app}, Keys: []string{"k"}, Required: true}
+	for origin, first := range map[deps.Origin]deps.Reference{
+		deps.Foreign:  read,
+		deps.Declared: {Source: db, Origin: deps.Declared, Readers: []deps.Reader{anybody, app}, Whole: true, Required: true},
+	} {
+		want := []deps.Reference{first, {Source: licence, Origin: origin, Readers: []deps.Reader{anybody}, Whole: true}}
+		if diff := cmp.Diff(want, deps.With([]deps.Reference{read}, origin, licence, db, licence)); diff != "" {
+			t.Errorf("origin %d (-want +got):\n%s", origin, diff)
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package doctor_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/doctor"
+)
+
+func TestTheDoctorSaysWhenBothToolsRun(t *testing.T) {
+	const reloader, auto, wave = "ghcr.io/stakater/reloader:v1.4.21", "reloader.stakater.com/auto", "wave.pusher.com/update-on-config-change"
+	const both = "warning .* both tools restart deployment/web in namespace shop"
+	for name, tc := range map[string]struct {
+		image, flag, annotation string
+		stopped, dryRun         bool
+		says                    string
+	}{
+		"Reloader":            {image: reloader, annotation: auto, says: both},
+		"Reloader for all":    {image: reloader, flag: "--auto-reload-all", annotation: "other", says: both},
+		"Wave":                {image: "quay.io/wave-k8s/wave:v0.11.0", annotation: wave, says: both},
+		"in other namespaces": {image: reloader, flag: "--namespaces-to-ignore=shop", annotation: auto, says: "ok .* no workload"},
+		"beside a dry run":    {image: reloader, annotation: auto, dryRun: true, says: "ok .* no workload"},
+		"scaled to zero":      {image: reloader, annotation: auto, stopped: true},
+		"another wave":        {image: "example.com/wave", annotation: wave},
+	} {
+		h, tool, web := healthy(t), named(&appsv1.Deployment{}, "tools", "tool"), named(&appsv1.Deployment{}, "shop", "web")
+		tool.Spec.Template.Spec.Containers = []corev1.Container{{Image: tc.image, Args: []string{tc.flag}}}
+		if !tc.stopped {
+			tool.Status.Replicas = 1
+		}
+		web.Annotations, get[*v1alpha1.KickPolicy](h).Spec.DryRun = map[string]string{tc.annotation: "true"}, tc.dryRun
+		h.objects = append(h.objects, tool, web)
+		said := ""
+		for _, finding := range doctor.Examine(t.Context(), h.input(t)) {
+			if finding.Check == "Other tools" {
+				said += fmt.Sprintln(finding.Status, finding.Detail)
+			}
+		}
+		status, detail, _ := strings.Cut(tc.says, " .* ")
+		if !strings.HasPrefix(said, status) || !strings.Contains(said, detail) || tc.says == "" && said != "" {
+			t.Errorf("%s: says %q, want %q", name, said, tc.says)
+		}
+	}
+}
