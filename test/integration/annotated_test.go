@@ -88,14 +88,18 @@ var _ = Describe("Sources that annotations name", func() {
 
 		By("leaving the volume in the Pod alone, as an injector does")
 		change(ctx, w, func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.Volumes, app(&s.Spec.Template).VolumeMounts = nil, nil })
-		Expect(shows(ctx, "explain", kubectlName(w), "-n", namespace)).To(
-			MatchRegexp(`ConfigMap/mesh .* no .*kick.dev/extra-sources: configmap/mesh`))
+		Expect(shows(ctx, "explain", kubectlName(w), "-n", namespace)).To(And(
+			MatchRegexp(`ConfigMap/mesh .* no .*kick.dev/extra-sources: configmap/mesh`),
+			MatchRegexp(`ConfigMap/kube-root-ca.crt .* no .*kick.dev/extra-sources: configmap/kube-root-ca.crt`)))
 		rewrite(ctx, mesh, "2")
 		barrier(ctx, namespace)
 		refresh(ctx, w)
 		Expect(templateOf(w).Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation))
 
 		By("declaring it after the change")
+		annotateByHand(ctx, w, "statefulset", deps.ExtraSources+"=configmap/mesh")
+		Eventually(func() map[string]string { refresh(ctx, w); return templateOf(w).Annotations }).WithContext(ctx).Should(
+			HaveKey(v1alpha1.RestartedAtAnnotation))
 		annotateByHand(ctx, plain, "deployment", deps.ExtraSources+"=configmap/mesh")
 		restarted(ctx, 1, plain)
 		reached(ctx, v1alpha1.PhaseSucceeded, plain)
@@ -137,6 +141,7 @@ var _ = Describe("Sources that annotations name", func() {
 		Expect(shows(ctx, "explain", "deployment/pattern", "-n", namespace)).To(And(
 			MatchRegexp(`Secret/db .* no .*do not ask for it`), MatchRegexp(`Secret/tls-a .* yes `)))
 		Expect(shows(ctx, "explain", "deployment/deaf", "-n", namespace)).To(MatchRegexp(`Secret/ignored .* no .*excludes or ignores`))
+		Expect(shows(ctx, "explain", "deployment/free", "-n", namespace)).To(ContainSubstring("none of them switches the workload on"))
 
 		By("changing a source that only a pattern names, and creating another")
 		rewrite(ctx, far, "2")

@@ -3,6 +3,7 @@ package assess
 import (
 	"slices"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
@@ -17,6 +18,8 @@ type Review struct {
 	Lacked freshness.Changes
 	// Unfollowed are the sources that only Pods name, such as those of a volume that a mesh injects.
 	Unfollowed []deps.Source
+	// Standard are the sources of that sort that clusters add to every Pod. They are not among Unfollowed, and weaken no verdict.
+	Standard []deps.Source
 }
 
 // Review adds the proofs.
@@ -31,7 +34,13 @@ func (a Assessment) Review() Review {
 	for _, source := range a.Adoption.Trusted.Newest() {
 		r.Proofs = append(r.Proofs, freshness.Line{Source: source, ChangedAt: a.Adoption.Trusted[source], Proof: freshness.ByTrust})
 	}
-	r.Unfollowed = unfollowed(s)
+	for _, source := range onlyInPods(s) {
+		if source.Kind == v1alpha1.ConfigMap && slices.Contains(ofServiceAccounts, source.Name) {
+			r.Standard = append(r.Standard, source)
+		} else {
+			r.Unfollowed = append(r.Unfollowed, source)
+		}
+	}
 	if a.Situation != Fresh && a.Situation != Draining {
 		r.Assessment = withLeftovers(a, a.Changes, a.Ending)
 	}
@@ -43,7 +52,10 @@ func (a Assessment) Review() Review {
 	return r
 }
 
-func unfollowed(s *subject) (sources []deps.Source) {
+// ofServiceAccounts are the ConfigMaps that clusters add to every Pod with its token. Their clients read them again by themselves.
+var ofServiceAccounts = []string{"kube-root-ca.crt", "openshift-service-ca.crt"}
+
+func onlyInPods(s *subject) (sources []deps.Source) {
 	for _, pod := range s.evidence.Pods {
 		for _, fetch := range pod.Fetches {
 			named := func(reference deps.Reference) bool { return reference.Source == fetch.Source }

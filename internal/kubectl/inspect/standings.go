@@ -41,6 +41,11 @@ func (s *standings) read(ctx context.Context, scopes *facts.Scopes, target *work
 		return err
 	}
 	s.owners, s.warnings = target.Described().Owners, policy.Misread(policies, target.Described())
+	for _, p := range policies {
+		if !scope.Managed() && p.Honors() && p.Covers(target.Described()) {
+			s.warnings = append(s.warnings, p.Title()+" honours the annotations of other tools, and none of them switches the workload on")
+		}
+	}
 	for _, reference := range references {
 		key := source.Key{Namespace: target.Key.Namespace, Source: reference.Source}
 		metadata, err := scopes.Sources.Metadata(ctx, key)
