@@ -26,6 +26,9 @@ const (
 	FailureObsolete
 	// Unmanaged: no policy selects the workload.
 	Unmanaged
+	// Lent: another workload runs the template. Lending: the request says so already, or there is none.
+	Lent
+	Lending
 	// Sourceless: the workload consumes no source that a policy covers.
 	Sourceless
 	// Adopted: KICK takes all changes on trust.
@@ -121,6 +124,9 @@ type Due struct {
 // Of assesses a workload. The status is nil if the workload has no request. A failure older than ttl is judged by its Pods.
 func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now time.Time) Assessment {
 	s := newSubject(status, facts, now)
+	if a, is := lent(s); is {
+		return a
+	}
 	doubtful := (s.Stage.Executing() || s.Stage == stored.Failed) && mayBeBlameless(s)
 	switch {
 	case status != nil && s.evidence.Rollout.Failed && !s.evidence.RevisionRead:
@@ -139,6 +145,8 @@ func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now
 // open assesses a request that has not ended.
 func open(s *subject) Assessment {
 	switch {
+	case s.Rollout.Unlisted:
+		return s.needs(NeedPods)
 	case s.followsOwnStamp():
 		return ownRollout(s.begun())
 	case s.WithdrawnBy != "" && len(s.Open) == 0 && s.lastFailed():
@@ -165,6 +173,8 @@ func unstamped(s *subject) Assessment {
 		return s.is(Adopted)
 	case len(s.Changes) == 0:
 		return s.is(Sourceless)
+	case s.Rollout.Complete && s.Rollout.Releasing:
+		return unlessFresh(s, OtherRollout)
 	case s.Rollout.Complete:
 		return rolledOut(s, NoRestartNeeded)
 	case s.Rollout.Paused:

@@ -79,6 +79,9 @@ func (e Exceptions) Caveat() string {
 
 // Sentence says what the Pods carry, with all exceptions. The request, explain and wait all end with it.
 func (a Assessment) Sentence() string {
+	if a.Situation == Lent || a.Situation == Lending {
+		return a.subject.lending()
+	}
 	if pods := a.Except.Unready; len(pods) > 0 {
 		return a.claim() + "; Pods that were down before the restart or were added since are not ready: " + words.Some(pods)
 	}

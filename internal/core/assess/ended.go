@@ -58,6 +58,9 @@ func leftBehind(s *subject) Assessment {
 
 // failed assesses a failed request. It ends well once the restart completes after all, or another rollout brings the change.
 func failed(s *subject, ttl time.Duration) Assessment {
+	if s.Rollout.Unlisted {
+		return s.needs(NeedPods)
+	}
 	changes := s.andCovered()
 	if s.Rollout.Complete && !s.Rollout.OnDelete {
 		// Judging the template is enough. Judging Pods would cost a list at every update of a workload that stays rolled back.

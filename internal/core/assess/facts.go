@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/csi"
 	"github.com/kick-dev/kick/internal/core/deps"
@@ -42,7 +43,12 @@ type Facts struct {
 	// Release is the Helm release that owns the workload, where a policy waits for it. Its hooks are supplied for NeedHooks.
 	Release helm.Release
 
-	// Stamp is the restartedAt annotation on the Pod template, whoever wrote it.
+	// Runner is the workload that runs this one's template.
+	Runner Runner
+	// Eviction comes with the Pods of an Argo Rollout, and is nil for other kinds.
+	Eviction *argo.Eviction
+
+	// Stamp is the restartedAt annotation on the Pod template or the restartAt of a Rollout, whoever wrote it.
 	Stamp string
 	// Live is true if the workload was read from the API server, or if the stamp will be bound to the cached version.
 	Live bool

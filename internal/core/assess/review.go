@@ -25,6 +25,9 @@ type Review struct {
 // Review adds the proofs.
 func (a Assessment) Review() Review {
 	s := a.subject
+	if a.Situation == Lent || a.Situation == Lending {
+		return Review{Assessment: a}
+	}
 	r := Review{Assessment: a, Proofs: freshness.Explain(a.Changes, s.evidence), Lacked: freshness.Changes{}}
 	for _, proof := range r.Proofs {
 		if proof.Proof == freshness.Unproven {
@@ -96,6 +99,8 @@ const (
 	Delivered
 	// Undeliverable means that the restart has failed, and KICK makes no other one for these changes.
 	Undeliverable
+	// Elsewhere means that the Pods of another workload matter, which Sentence names.
+	Elsewhere
 )
 
 // Delivery concludes the review.
@@ -105,6 +110,8 @@ func (r Review) Delivery() Delivery {
 	switch r.Situation {
 	case Fresh, Sourceless, Adopted:
 		return Delivered
+	case Lent, Lending:
+		return Elsewhere
 	case AtRest:
 		if carried {
 			return Delivered

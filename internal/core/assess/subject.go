@@ -83,6 +83,9 @@ func (s *subject) fullEvidence() freshness.Evidence {
 	evidence := s.facts.Evidence
 	evidence.Rollout, evidence.Debuts, evidence.Returned = s.Rollout, s.facts.Debuts, s.facts.Returned
 	evidence.TrustedUntil = s.Adoption.At
+	if s.Rollout.Evicts {
+		evidence.Preceding = nil // The order concerns a write of the template, and Pods of other templates may run.
+	}
 	if unreplaced := s.awaitsReplacement() || s.Rollout.OnDelete && s.Stage == stored.Failed; s.Stamp == OnTemplate && !unreplaced {
 		evidence.Carried = stored.Coverage(s.Restart)
 	}

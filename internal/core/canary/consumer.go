@@ -54,7 +54,7 @@ func (c *Consumer) peer(change freshness.Changes, self bool, q Question) Peer {
 	switch try := c.tryOf(change); {
 	case try != nil:
 		peer.State, peer.TriedAt = c.outcomeOf(try, q), try.at
-	case c.Rollout.Replicas == 0:
+	case c.Rollout.Replicas == 0, !self && c.Request != nil && stored.TemplateOnly(&c.Request.Status):
 	case !self && c.triesUnrecorded(change, q):
 		peer.State, peer.TriedAt = Trying, stored.TimeOf(c.Stamp)
 	case self && !c.Rollout.OnDelete:

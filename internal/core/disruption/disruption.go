@@ -52,6 +52,11 @@ func (b Budget) Short() bool {
 	return b.Demanded == uncounted || b.Healthy <= b.Demanded && b.Healthy < b.Expected
 }
 
+// Tight reports whether the budget permits no eviction although no Pod is missing.
+func (b Budget) Tight() bool {
+	return b.Demanded != uncounted && b.Expected > 0 && b.Demanded >= b.Expected
+}
+
 // Doubtful reports whether only the Pods can show if there is room. The status of a budget may lag behind that of the workload. A
 // rollout that takes no ready Pod needs no room.
 func (b Budget) Doubtful(workload rollout.State) bool {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -50,6 +51,8 @@ type Input struct {
 	// Release is the Helm release that owns the workload. Failing is true if Helm may be waiting for Pods that the restart cures.
 	Release helm.Release
 	Failing bool
+	// Eviction is what the restart of an Argo Rollout would meet, nil for other kinds.
+	Eviction *argo.Eviction
 	// Budget says which PodDisruptionBudget has no room, empty for none.
 	Budget string
 	// Canaries is the place of the workload among the others that its changes concern.
@@ -97,6 +100,7 @@ const (
 	LinkHelm        Name = "Helm release"
 	LinkQuiet       Name = "quiet period"
 	LinkMinInterval Name = "minimum interval"
+	LinkEviction    Name = "eviction"
 	LinkBudget      Name = "disruption budget"
 	LinkCanary      Name = "canary"
 	LinkConcurrency Name = "concurrency"
@@ -123,6 +127,7 @@ var chain = []struct {
 	{LinkHelm, release, passable},
 	{LinkQuiet, quiet, binding},
 	{LinkMinInterval, minInterval, binding},
+	{LinkEviction, eviction, binding},
 	{LinkBudget, budget, passable},
 	{LinkCanary, canaries, passable},
 	{LinkConcurrency, concurrency, binding},

@@ -38,6 +38,7 @@ func (r restart) gateInput() gate.Input {
 	if input.Brings, input.History = r.Brings, r.pastRestarts(); !r.Urgent { // Older content may be the cure of failing Pods.
 		input.Regressed = facts.Regressed
 	}
+	input.Eviction = facts.Eviction
 	input.Canaries = facts.Peers.Place(r.question())
 	if facts.Budgets.PodsRead {
 		input.Budget = disruption.Hold(facts.Budgets.Selecting, r.Rollout, r.Brings.Newest())

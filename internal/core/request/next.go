@@ -94,8 +94,10 @@ func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
 	switch d.Situation {
 	case assess.Unknown:
 		return Step{Need: d.Need}
-	case assess.AtRest, assess.Failed, assess.FailureObsolete:
+	case assess.AtRest, assess.Failed, assess.FailureObsolete, assess.Lending:
 		return d.retain()
+	case assess.Lent:
+		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly, d.Sentence())
 	case assess.Unmanaged:
 		return d.endUnmanaged()
 	case assess.Sourceless:
@@ -220,6 +222,9 @@ func (d decision) awaitReplacement() Step {
 }
 
 func (d decision) giveUp() Step {
+	if d.Rollout.Failed && d.Rollout.Evicts {
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Rollout has not replaced its Pods: "+awaited(d.facts))
+	}
 	if d.Rollout.Failed {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Deployment exceeded its progress deadline: "+awaited(d.facts))
 	}

@@ -9,13 +9,16 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // readPause is the longest pause while a restart waits for a source to be read.
@@ -117,10 +120,22 @@ func (r restart) stamp(canary string) Step {
 	} else if r.Stamp.Unwritten() {
 		due.WaitedFor = r.Restart.WaitedFor
 	}
-	status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, "the restart is decided and being written to the Pod template")
+	status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, "the restart is decided and being written to "+r.place())
 	r.setCauses(&status, r.Brings)
 	status.CurrentRollout = due
 	return Step{Status: status, Stamp: due.Stamp}
+}
+
+// place says where the stamp goes.
+func (r restart) place() string {
+	switch {
+	case !r.Rollout.Evicts:
+		return "the Pod template"
+	case stored.TimeOf(r.facts.Stamp).After(r.now):
+		return "spec.restartAt, in place of the restart that was scheduled for " + r.facts.Stamp
+	default:
+		return "spec.restartAt"
+	}
 }
 
 // retry writes the decided stamp again, so that a repeated step cannot make two revisions. It pauses after a refusal.
@@ -134,8 +149,11 @@ func (r restart) retry() Step {
 	return Step{Status: status, Stamp: r.Restart.Stamp}
 }
 
-// newStamp is the present time. It differs from the stamp on the template, since an equal value would roll nothing.
+// newStamp is the present time, except for an Argo Rollout. It differs from the stamp on the template, since an equal value would roll nothing.
 func (r restart) newStamp() string {
+	if r.Rollout.Evicts {
+		return argo.NextStamp(r.Changes.Latest(), r.now, r.facts.Stamp, ptr.Deref(r.Restart, v1alpha1.Rollout{}).Stamp)
+	}
 	if stamp := r.now.UTC().Format(time.RFC3339Nano); stamp != r.facts.Stamp {
 		return stamp
 	}

@@ -33,7 +33,7 @@ func (d decision) wait(phase v1alpha1.Phase, reason, message string) Step {
 // end returns a terminal status, with what the Pods carry in it.
 func (d decision) end(phase v1alpha1.Phase, reason, message string) Step {
 	restart := d.finalRestart(phase, reason)
-	if phase == v1alpha1.PhaseNoLongerRequired && d.WithdrawnBy != "" {
+	if phase == v1alpha1.PhaseNoLongerRequired && d.WithdrawnBy != "" && d.Situation != assess.Lent {
 		reason, message = v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)
 	}
 	status := d.status(phase, reason, message)
@@ -51,7 +51,7 @@ func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Ro
 	switch valid := restart != nil && (d.Stamp == assess.Undecided || d.Stamp == assess.OnTemplate); {
 	case reason == v1alpha1.ReasonNotManaged && valid:
 		return restart
-	case reason == v1alpha1.ReasonNotManaged:
+	case reason == v1alpha1.ReasonNotManaged, reason == v1alpha1.ReasonTemplateOnly:
 		return nil // Nothing was judged, and a stamp that is not on the template covers nothing.
 	case !valid && !failed:
 		restart = &v1alpha1.Rollout{StartedAt: metav1.NewMicroTime(d.now), Streak: restartOf(d).last().Streak}

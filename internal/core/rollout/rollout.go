@@ -20,6 +20,12 @@ type State struct {
 	Paused bool
 	// OnDelete: Pods take a new template only when somebody deletes them.
 	OnDelete bool
+	// Evicts: a restart leaves the template alone and evicts the Pods that were created before EvictsBefore, which is zero for none.
+	// Only the Pods show how far that has come. Unlisted is true until they have been read.
+	Evicts, Unlisted bool
+	EvictsBefore     time.Time
+	// Releasing is true while the controller works on the spec, although it may replace no Pod just now.
+	Releasing bool
 	// Partial: a complete rollout still leaves Pods of an older template running (a StatefulSet's partition).
 	Partial bool
 	// Alone: the status proves that a complete rollout has left no old Pod, not even a terminating one.
@@ -54,6 +60,8 @@ type Revision struct {
 	// CreatedAt bounds the start of the Pods of this revision from below, in whole seconds. After a rollback it is
 	// old: a weaker bound, and still a true one.
 	CreatedAt time.Time
+	// ByEviction is true if the revision is no object. It then stands for all Pods that are no older than CreatedAt.
+	ByEviction bool
 }
 
 // Concerning returns the state as far as it concerns the present revision, nil for none yet. A Deployment shows the failure of a former

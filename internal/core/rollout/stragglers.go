@@ -154,6 +154,9 @@ func made(pod *corev1.Pod, revision *Revision) bool {
 	if revision == nil {
 		return false
 	}
+	if revision.ByEviction {
+		return !pod.CreationTimestamp.Time.Before(revision.CreatedAt)
+	}
 	if controller := metav1.GetControllerOfNoCopy(pod); controller != nil && controller.Name == revision.Name {
 		return true
 	}

@@ -28,6 +28,8 @@ var needsPerson = map[string]bool{
 	v1alpha1.ReasonNeverOpens:      true,
 	v1alpha1.ReasonMissingSource:   true,
 	v1alpha1.ReasonCanaryFailed:    true,
+	v1alpha1.ReasonDowntime:        true,
+	v1alpha1.ReasonEvictionBlocked: true,
 
 	v1alpha1.ReasonConfigurationError:  true,
 	v1alpha1.ReasonOwnerUnknown:        true,

@@ -76,6 +76,8 @@ var (
 			v1alpha1.ReasonHelmInProgress:     AwaitingHelm,
 			v1alpha1.ReasonMissingSource:      Blocked,
 			v1alpha1.ReasonDisruptionBudget:   Blocked,
+			v1alpha1.ReasonDowntime:           Blocked,
+			v1alpha1.ReasonEvictionBlocked:    Blocked,
 			v1alpha1.ReasonCanaryFailed:       Blocked,
 			v1alpha1.ReasonConfigurationError: Blocked,
 
@@ -120,6 +122,11 @@ func (s Stage) Ended() bool { return s >= Succeeded }
 func Restarting(status *v1alpha1.KickRequestStatus) bool {
 	stage := StageOf(status)
 	return stage == Stamping || stage == RollingOut || stage == Draining
+}
+
+// TemplateOnly reports whether a request has ended because another workload runs the template of its target.
+func TemplateOnly(status *v1alpha1.KickRequestStatus) bool {
+	return status.Ready().Reason == v1alpha1.ReasonTemplateOnly
 }
 
 // TimeOf returns the time that a stamp names, the zero time for any other text.

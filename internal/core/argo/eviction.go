@@ -1,0 +1,125 @@
+package argo
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// Eviction is what the controller would meet in a restart. Nil stands for a workload of another kind, which meets nothing.
+type Eviction struct {
+	Rollout *Rollout
+	// Pods are those of the Rollout, and Budgets all of its namespace.
+	Pods    []corev1.Pod
+	Budgets []disruption.Budget
+}
+
+// Blocked says why the controller could not evict the Pods, and what to do. It is empty if nothing is in the way.
+func (e *Eviction) Blocked() string {
+	switch {
+	case e == nil:
+		return ""
+	case slices.Contains(e.Rollout.Status.Conditions, Condition{Type: "InvalidSpec", Status: metav1.ConditionTrue}):
+		return "the controller of Argo Rollouts restarts nothing while the Rollout has the condition InvalidSpec; correct its spec"
+	case e.Rollout.Observed() < e.Rollout.Generation:
+		return unobserved
+	default:
+		return cmp.Or(e.byBudgets(), e.byUnreadyPods())
+	}
+}
+
+// byBudgets looks for budgets that make the API server refuse an eviction for good.
+func (e *Eviction) byBudgets() string {
+	for _, pod := range staying(e.Pods) {
+		var names []string
+		var tight string
+		for _, budget := range e.Budgets {
+			if !budget.Selector.Matches(labels.Set(pod.Labels)) {
+				continue
+			}
+			if names = append(names, budget.Name); budget.Tight() {
+				tight = budget.Name
+			}
+		}
+		switch slices.Sort(names); {
+		case len(names) > 1:
+			return fmt.Sprintf("the PodDisruptionBudgets %s select the same Pod, so its eviction would fail and stall the controller of "+
+				"Argo Rollouts, even for an abort; keep one budget", words.Some(names))
+		case tight != "":
+			return fmt.Sprintf("the PodDisruptionBudget %s permits no eviction even with all Pods ready; loosen it or add a replica", tight)
+		}
+	}
+	return ""
+}
+
+// byUnreadyPods reports Pods that use up the allowance. The controller does not evict them either.
+func (e *Eviction) byUnreadyPods() string {
+	desired, _ := e.Rollout.counts()
+	var unready []string
+	ready := int32(0)
+	for _, pod := range staying(e.Pods) {
+		if rollout.Ready(pod) {
+			ready++
+		} else {
+			unready = append(unready, pod.Name)
+		}
+	}
+	const none = "the controller of Argo Rollouts evicts nothing while only %d of %d Pods are ready"
+	switch {
+	case desired-ready < e.Rollout.allowance():
+		return ""
+	case len(unready) == 0:
+		return fmt.Sprintf(none+"; the others do not exist", ready, desired)
+	default:
+		return fmt.Sprintf(none+"; delete those that do not recover: %s", ready, desired, words.Some(unready))
+	}
+}
+
+// Downtime says which Pods could all be gone at once although they serve, empty if some always stay.
+func (e *Eviction) Downtime() string {
+	if e == nil {
+		return ""
+	}
+	for _, group := range e.Rollout.serving() {
+		switch allowance := e.Rollout.allowance(); {
+		case group.pods == 0 || group.pods > allowance:
+		case group.pods == 1:
+			return fmt.Sprintf("%s has one Pod, which Argo Rollouts evicts before it starts another", group.name)
+		default:
+			return fmt.Sprintf("%s has %d Pods, and maxUnavailable lets Argo Rollouts evict %d at once", group.name, group.pods, allowance)
+		}
+	}
+	return ""
+}
+
+// group is a number of Pods that take the same traffic.
+type group struct {
+	name string
+	pods int32
+}
+
+// serving lists the groups that take traffic. One Service spreads it over all Pods, unless a selector or a router picks a revision.
+func (r *Rollout) serving() (groups []group) {
+	var hashes []string
+	switch strategy := r.Spec.Strategy; {
+	case strategy.BlueGreen != nil:
+		hashes = []string{cmp.Or(r.Status.BlueGreen.ActiveSelector, r.Status.StableRS)}
+	case strategy.Canary != nil && strategy.Canary.TrafficRouting != nil:
+		hashes = []string{r.Status.StableRS, r.Status.CurrentPodHash}
+	}
+	for _, hash := range hashes {
+		if set := r.set(hash); set != nil && len(r.PodSpecs()) > 1 {
+			groups = append(groups, group{"the serving ReplicaSet " + set.Name, wanted(set)})
+		}
+	}
+	desired, _ := r.counts()
+	return append(groups, group{"the Rollout", desired})
+}

@@ -1,0 +1,163 @@
+// Package argo holds the rules for the Rollouts of Argo Rollouts. A new Pod template would start a release, so a Rollout restarts by
+// spec.restartAt: its controller evicts each Pod that was created before that second, and starts none ahead.
+//
+// Source: https://argo-rollouts.readthedocs.io/en/stable/features/restart/
+package argo
+
+import (
+	"encoding/json"
+	"slices"
+	"strconv"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
+)
+
+// HashLabel marks the ReplicaSets and Pods of Rollouts.
+const HashLabel = "rollouts-pod-template-hash"
+
+// Rollout holds the fields that KICK reads. It must never be written as a whole.
+type Rollout struct {
+	metav1.ObjectMeta `json:"metadata"`
+
+	Spec   Spec   `json:"spec"`
+	Status Status `json:"status"`
+	// ReplicaSets are those that the Rollout controls.
+	ReplicaSets []appsv1.ReplicaSet `json:"-"`
+}
+
+// Spec is a part of the spec.
+type Spec struct {
+	Replicas    *int32                `json:"replicas"`
+	Selector    *metav1.LabelSelector `json:"selector"`
+	Template    Template              `json:"template"`
+	WorkloadRef Reference             `json:"workloadRef"`
+	Paused      bool                  `json:"paused"`
+	RestartAt   string                `json:"restartAt"`
+	Strategy    struct {
+		Canary    *Strategy `json:"canary"`
+		BlueGreen *Strategy `json:"blueGreen"`
+	} `json:"strategy"`
+}
+
+// Template is a Pod template that may be malformed, because the CRD checks neither volumes nor resources.
+type Template struct{ corev1.PodTemplateSpec }
+
+// UnmarshalJSON keeps what it can read. One bad Rollout must not hide the others of a list, and it gets no ReplicaSet anyway.
+func (t *Template) UnmarshalJSON(text []byte) error {
+	_ = json.Unmarshal(text, &t.PodTemplateSpec)
+	return nil
+}
+
+// Reference names the object that lends its template.
+type Reference struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+}
+
+// Strategy is a part of either strategy.
+type Strategy struct {
+	MaxUnavailable *intstr.IntOrString `json:"maxUnavailable"`
+	TrafficRouting *struct{}           `json:"trafficRouting"`
+}
+
+// Status is a part of the status.
+type Status struct {
+	ObservedGeneration string      `json:"observedGeneration"`
+	CurrentPodHash     string      `json:"currentPodHash"`
+	StableRS           string      `json:"stableRS"`
+	RestartedAt        string      `json:"restartedAt"`
+	Phase              string      `json:"phase"`
+	Abort              bool        `json:"abort"`
+	PauseConditions    []struct{}  `json:"pauseConditions"`
+	Conditions         []Condition `json:"conditions"`
+	BlueGreen          struct {
+		ActiveSelector string `json:"activeSelector"`
+	} `json:"blueGreen"`
+}
+
+// Condition is a part of a condition.
+type Condition struct {
+	Type   string                 `json:"type"`
+	Status metav1.ConditionStatus `json:"status"`
+}
+
+// Observed is the generation that the controller has seen.
+func (r *Rollout) Observed() int64 {
+	generation, _ := strconv.ParseInt(r.Status.ObservedGeneration, 10, 64)
+	return generation
+}
+
+// Stamp is spec.restartAt in the form in which KICK writes it, empty if there is none. The controller may rewrite the field in that form.
+func (r *Rollout) Stamp() string {
+	if at := second(r.Spec.RestartAt); !at.IsZero() {
+		return at.Format(time.RFC3339)
+	}
+	return ""
+}
+
+// second reads a time as the controller does, without a fraction. It is zero for any other text.
+func second(text string) time.Time {
+	at, _ := time.Parse(time.RFC3339Nano, text)
+	return at.UTC().Truncate(time.Second)
+}
+
+// Lender names the Deployment whose template the Rollout runs, empty for none.
+func (r *Rollout) Lender() string {
+	if r.Spec.WorkloadRef.Kind != "Deployment" {
+		return ""
+	}
+	return r.Spec.WorkloadRef.Name
+}
+
+// Template is the newest Pod template. A template that is only referred to comes from the ReplicaSet that was made of it.
+func (r *Rollout) Template() *corev1.PodTemplateSpec {
+	if current := r.set(r.Status.CurrentPodHash); r.Spec.WorkloadRef.Name != "" && current != nil {
+		return &current.Spec.Template
+	}
+	return &r.Spec.Template.PodTemplateSpec
+}
+
+// PodSpecs returns the specs from which evicted Pods would return. Several revisions can run side by side for days.
+func (r *Rollout) PodSpecs() (specs []*corev1.PodSpec) {
+	for i := range r.ReplicaSets {
+		if set := &r.ReplicaSets[i]; wanted(set) > 0 || set.Status.Replicas > 0 {
+			specs = append(specs, &set.Spec.Template.Spec)
+		}
+	}
+	if specs == nil {
+		return []*corev1.PodSpec{&r.Template().Spec}
+	}
+	return specs
+}
+
+// Selector selects at least the ReplicaSets and Pods of the Rollout. A Rollout that refers to its template may have no selector of its
+// own.
+func (r *Rollout) Selector() *metav1.LabelSelector {
+	selector := r.Spec.Selector
+	if selector == nil && len(r.ReplicaSets) > 0 {
+		selector = r.ReplicaSets[0].Spec.Selector
+	}
+	if selector = selector.DeepCopy(); selector == nil {
+		selector = &metav1.LabelSelector{}
+	}
+	delete(selector.MatchLabels, HashLabel)
+	selector.MatchExpressions = append(selector.MatchExpressions,
+		metav1.LabelSelectorRequirement{Key: HashLabel, Operator: metav1.LabelSelectorOpExists})
+	return selector
+}
+
+// set returns the ReplicaSet of a revision, nil for none.
+func (r *Rollout) set(hash string) *appsv1.ReplicaSet {
+	i := slices.IndexFunc(r.ReplicaSets, func(set appsv1.ReplicaSet) bool { return set.Labels[HashLabel] == hash })
+	if i < 0 {
+		return nil
+	}
+	return &r.ReplicaSets[i]
+}
+
+func wanted(set *appsv1.ReplicaSet) int32 { return ptr.Deref(set.Spec.Replicas, 1) }
