@@ -28,6 +28,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/optional"
 	"github.com/kick-dev/kick/internal/cluster/owner"
+	"github.com/kick-dev/kick/internal/cluster/rollouts"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -91,8 +92,9 @@ type Cluster struct {
 		facts.Owners
 		policies.Tools
 	}
-	Budgets facts.Budgets
-	Mounts  facts.Mounts
+	Budgets  facts.Budgets
+	Mounts   facts.Mounts
+	Rollouts workload.Rollouts
 	// Departures wakes a workload when an old Pod is gone.
 	Departures restarts.Departures
 	Recorder   events.EventRecorder
@@ -141,14 +143,16 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	}
 	departures := departure.NewWatcher(metadataClient, clock.RealClock{})
 	mounts := csi.NewCache(optionalKinds, options.WatchNamespaces, options.Clock.Now)
+	argoRollouts := rollouts.NewCache(optionalKinds, options.WatchNamespaces)
 	c, err := New(Cluster{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, Departures: departures,
-		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{}, Mounts: mounts,
+		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{}, Mounts: mounts, Rollouts: argoRollouts,
 	}, options)
 	if err != nil {
 		return err
 	}
 	mounts.Wanted, mounts.Changed = c.followsCSI, c.wakeMounting
+	c.connectRollouts(argoRollouts)
 	budgets.Changed = c.restarts.WakeUnder
 	owners.Wanted = c.policies.WantedProviders
 	owners.Changed = func(_ context.Context, keys []workload.Key) { c.restarts.Wake(keys...) }
@@ -174,7 +178,7 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 		Sources: &source.Reader{Cache: options.Sources, Live: cluster.Live},
 		Workloads: &workload.Client{
 			Cache: cluster.Client, Live: cluster.Live, Writer: cluster.Client, Namespaced: options.WatchNamespaces != nil,
-			SigningKey: func() []byte { return store.Key().Secret },
+			SigningKey: func() []byte { return store.Key().Secret }, Rollouts: cluster.Rollouts,
 		},
 	}
 	c := &Controllers{Ledger: store, Flusher: ledger.NewFlusher(store, cluster.Clock)}

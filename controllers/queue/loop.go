@@ -30,6 +30,8 @@ type Loop[K comparable] struct {
 	Watches    []Watch[K]
 	// Waker is nil for a controller that only its watches wake.
 	Waker *Waker[K]
+
+	feeds []ctrlsource.TypedSource[K]
 }
 
 // AddTo has the manager run the controller while it leads.
@@ -50,6 +52,9 @@ func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 	}
 	for _, watch := range l.Watches {
 		b = b.WatchesRawSource(ctrlsource.TypedKind(mgr.GetCache(), watch.Object, watch.Handler))
+	}
+	for _, feed := range l.feeds {
+		b = b.WatchesRawSource(feed)
 	}
 	if err := b.Complete(l.Reconciler); err != nil {
 		return fmt.Errorf("add the %s controller: %w", l.Name, err)

@@ -47,8 +47,12 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 	}
 }
 
+// itself includes the workload whose template this one runs, which KICK must not restart meanwhile.
 func itself(_ context.Context, object client.Object) ([]workload.Key, error) {
 	w, _ := workload.Of(object)
+	if lender, has := w.Lender(); has {
+		return []workload.Key{w.Key, lender}, nil
+	}
 	return []workload.Key{w.Key}, nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -128,7 +127,7 @@ func (p prompt) workloadNames(ctx context.Context, typed, prefix string) []strin
 	if !known {
 		return nil
 	}
-	names := p.names(ctx, appsv1.SchemeGroupVersion.WithKind(string(kind)), prefix)
+	names := p.names(ctx, kind.GroupVersion().WithKind(string(kind)), prefix)
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(p.before, name) })
 }
 

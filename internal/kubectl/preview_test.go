@@ -79,7 +79,7 @@ func TestArgumentsAreChecked(t *testing.T) {
 		says      string
 	}{
 		"no kind":        {[]string{"explain", "web"}, "write KIND/NAME"},
-		"another kind":   {[]string{"explain", "job/web"}, "deployment, statefulset or daemonset"},
+		"another kind":   {[]string{"explain", "job/web"}, "deployment, statefulset, daemonset or rollout"},
 		"no name":        {[]string{"explain", "deployment/"}, "write deployment/NAME"},
 		"no workload":    {[]string{"wait"}, "wait needs a workload"},
 		"no duration":    {[]string{"wait", "deployment/web", "--timeout", "soon"}, "write numbers with the units"},

@@ -122,8 +122,15 @@ func (s restarter) askAll(ctx context.Context, installed *installation.Manager, 
 		return nil, err
 	}
 	targets, failures := chosen.read(ctx, s.Cluster)
+	workloads := s.Workloads()
+	workloads.Rollouts = &workload.ListedRollouts{Live: s.Client}
 	for _, target := range targets {
+		runner, _ := workloads.Runner(ctx, target) // The request tells a user who may not look.
 		switch scope, name := policy.ScopeOf(policies, target.Described()), shown(target.Key); {
+		case runner != nil && len(chosen.named) > 0:
+			failures = errors.Join(failures, fmt.Errorf("%s only lends its template to %s: restart that", name, shown(runner.Key)))
+		case runner != nil:
+			s.say("%s: skipped, because it only lends its template to %s", name, shown(runner.Key))
 		case scope.Managed():
 			written, err := s.ask(ctx, target, &v1alpha1.ManualRestart{
 				RequestedAt: metav1.NewMicroTime(s.Now().UTC().Truncate(time.Microsecond)), RequestedBy: user,
@@ -133,8 +140,7 @@ func (s restarter) askAll(ctx context.Context, installed *installation.Manager, 
 				restarts = append(restarts, asked{request: written, scope: scope})
 			}
 		case len(chosen.named) > 0:
-			failures = errors.Join(failures, fmt.Errorf("%s is not managed: no policy selects it in namespace %s, "+
-				"so KICK does not restart it; `kubectl rollout restart` does", name, s.Namespace))
+			failures = errors.Join(failures, fmt.Errorf("%s, so KICK does not restart it; `%s` does", notManaged(target.Key), nativeRestart(target)))
 		default:
 			s.say("%s: skipped, because no policy selects it", name)
 		}
@@ -143,6 +149,14 @@ func (s restarter) askAll(ctx context.Context, installed *installation.Manager, 
 		return nil, errors.New("KICK manages none of these workloads; `kubectl rollout restart` restarts them")
 	}
 	return restarts, failures
+}
+
+// nativeRestart is the command that restarts a workload without KICK.
+func nativeRestart(target *workload.Workload) string {
+	if target.Key.Kind == v1alpha1.ArgoRollout {
+		return "kubectl argo rollouts restart"
+	}
+	return "kubectl rollout restart"
 }
 
 // ask writes the manual restart to the workload's request, and creates the request if there is none.
@@ -243,7 +257,7 @@ func outcome(r *v1alpha1.KickRequest, generation int64, manual *v1alpha1.ManualR
 	if r.Status.Phase == v1alpha1.PhaseFailed {
 		return true, fmt.Errorf("the restart failed: %s", progress(r))
 	}
-	if r.Status.Ready().Reason == v1alpha1.ReasonNotManaged {
+	if unjudged(r) {
 		return true, fmt.Errorf("nothing was restarted: %s", progress(r))
 	}
 	return true, nil
@@ -251,5 +265,10 @@ func outcome(r *v1alpha1.KickRequest, generation int64, manual *v1alpha1.ManualR
 
 // covered reports whether the last rollout covers this restart by hand or a later one. An unmanaged workload gets no rollout to wait for.
 func covered(r *v1alpha1.KickRequest, manual *v1alpha1.ManualRestart) bool {
-	return r.Status.Ready().Reason == v1alpha1.ReasonNotManaged || stored.CoveringWish(&r.Status, manual) != nil
+	return unjudged(r) || stored.CoveringWish(&r.Status, manual) != nil
+}
+
+// unjudged reports whether a request has ended because KICK does not restart its workload.
+func unjudged(r *v1alpha1.KickRequest) bool {
+	return r.Status.Ready().Reason == v1alpha1.ReasonNotManaged || stored.TemplateOnly(&r.Status)
 }

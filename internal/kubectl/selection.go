@@ -109,12 +109,21 @@ func parseWorkload(namespace string, arguments []string) (workload.Key, error) {
 	case !found || name == "" || strings.Contains(name, "/"):
 		return workload.Key{}, fmt.Errorf("%q names no workload: write KIND/NAME, such as deployment/web", strings.Join(arguments, " "))
 	case !ok:
-		return workload.Key{}, fmt.Errorf("%q is not a kind that KICK restarts: write deployment, statefulset or daemonset", kind)
+		return workload.Key{}, fmt.Errorf("%q is not a kind that KICK restarts: write deployment, statefulset, daemonset or rollout", kind)
 	}
 	return workload.Key{Namespace: namespace, Kind: known, Name: name}, nil
 }
 
 // shown formats a workload as kind/name, which the commands also accept.
 func shown(key workload.Key) string { return key.ID().String() }
+
+// notManaged says that no policy selects a workload.
+func notManaged(key workload.Key) string {
+	said := fmt.Sprintf("%s is not managed: no policy selects it in namespace %s", shown(key), key.Namespace)
+	if key.Kind == v1alpha1.ArgoRollout {
+		said += " and has Rollout in discovery.kinds"
+	}
+	return said
+}
 
 func targetOf(r *v1alpha1.KickRequest) string { return shown(connection.TargetOf(r)) }

@@ -17,7 +17,7 @@ func TestWorkloadsAreChosenAsInKubectl(t *testing.T) {
 		{"deploy,ds a", "", false, "[shop/Deployment/a shop/DaemonSet/a]"},
 		{"deploy", "", false, "[] [Deployment]"},
 		{"deploy,sts", "app=web", false, "[] [Deployment StatefulSet] app=web"},
-		{"", "", true, "[] [DaemonSet Deployment StatefulSet]"},
+		{"", "", true, "[] [DaemonSet Deployment Rollout StatefulSet]"},
 		{"", "", false, "the workloads are missing"},
 		{"", " ", false, "the workloads are missing"},
 		{"", "app=web", true, "exclude each other"},

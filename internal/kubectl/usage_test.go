@@ -65,7 +65,7 @@ func TestHelpLeavesTheConnectionFlagsToOptions(t *testing.T) {
 func TestCompletionWithoutTheHelpOfACluster(t *testing.T) {
 	for line, want := range map[string]string{
 		"expl":                    "explain :4",
-		"explain ":                "daemonset/ deployment/ statefulset/ :6",
+		"explain ":                "daemonset/ deployment/ rollout/ statefulset/ :6",
 		"wait st":                 "statefulset/ :6",
 		"explain deployment/":     ":4",
 		"explain deployment/web ": ":4",

@@ -59,6 +59,10 @@ func waitFor(ctx context.Context, s *session, key workload.Key, strict bool) err
 	if err != nil {
 		return err
 	}
+	if key != w.key {
+		s.say("%s: its template runs as %s", shown(key), shown(w.key))
+		key = w.key
+	}
 	last := ""
 	for {
 		seen, err := w.check(ctx)
@@ -142,6 +146,9 @@ func newWaiter(ctx context.Context, s *session, key workload.Key) (*waiter, erro
 	if err != nil {
 		return nil, err
 	}
+	if runner, _ := s.Workloads().Runner(ctx, target); runner != nil && runner.Key.Kind == v1alpha1.ArgoRollout {
+		target, w.key = runner, runner.Key // Flagger's primary reads copies of the sources, so it cannot stand in like this.
+	}
 	w.uid = target.UID()
 	present, err := s.Request(ctx, target)
 	if present != nil {
@@ -178,8 +185,10 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	}
 	gathered := input.Facts
 	if !gathered.Scope.Managed() {
-		return checkResult{}, fmt.Errorf("%s is not managed: no policy selects it in namespace %s, so KICK brings no change to its Pods",
-			shown(w.key), w.key.Namespace)
+		return checkResult{}, fmt.Errorf("%s, so KICK brings no change to its Pods", notManaged(w.key))
+	}
+	if found := assess.Of(input.Status(), &gathered, input.Settings.TTL, w.cluster.Now()); found.Lends() {
+		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", shown(w.key), found.Sentence())
 	}
 	if !gathered.Evidence.PodsRead || !gathered.Evidence.RevisionRead {
 		return checkResult{}, fmt.Errorf("cannot check whether Pods carry the changes: %s", strings.Join(input.Unseen, "; "))

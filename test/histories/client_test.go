@@ -219,3 +219,12 @@ func must[T any](value T, err error) T {
 	}
 	return value
 }
+
+// noRollouts is a cluster without Argo Rollouts.
+type noRollouts struct{}
+
+func (noRollouts) Get(context.Context, workloads.Key) (*workloads.Rollout, error) { return nil, nil }
+func (noRollouts) In(context.Context, string) ([]*workloads.Rollout, error)       { return nil, nil }
+func (noRollouts) Running(context.Context, workloads.Key) (*workloads.Rollout, error) {
+	return nil, nil
+}

@@ -89,8 +89,9 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	m.hearDate()
 	kick := must(controllers.New(controllers.Cluster{
 		Client: writer{m: m}, Live: reader{m}, Recorder: c.judge, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, Departures: m,
-		Clock:   virtualClock{now: func() time.Time { return c.now }}, // A monotonic clock has no skew.
-		Decided: func(d restarts.Decision) { c.judge.decided(m, d) },
+		Clock:    virtualClock{now: func() time.Time { return c.now }}, // A monotonic clock has no skew.
+		Rollouts: noRollouts{},
+		Decided:  func(d restarts.Decision) { c.judge.decided(m, d) },
 	}, controllers.Options{
 		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: 3 * c.ttl / 2, Workers: 1, Clock: m.clock,
 	}))

@@ -110,7 +110,7 @@ func (g *Gathering) ForRequest(ctx context.Context, present *v1alpha1.KickReques
 	if rested := g.rested(); rested > 0 && evidence.Rollout.Complete && evidence.Rollout.Available {
 		evidence.RunsSince = g.Now().Add(-rested)
 	}
-	return cmp.Or(g.AskRelease(ctx), g.AskBudgets(ctx))
+	return cmp.Or(g.AskRunner(ctx), g.AskRelease(ctx), g.AskBudgets(ctx))
 }
 
 // rested is how long the workload has been at rest, zero or less if it is not or the cache cannot tell.
@@ -124,6 +124,9 @@ func (g *Gathering) rested() time.Duration {
 // Supply reads a fact that the decision lacks. The caller answers NeedRoom and NeedPeers itself.
 func (g *Gathering) Supply(ctx context.Context, need assess.Need) (err error) {
 	evidence := &g.Facts.Evidence
+	if evidence.Rollout.Evicts && (need == assess.NeedRevision || need == assess.NeedPods) {
+		return g.supplyEvicted(ctx)
+	}
 	switch need {
 	case assess.NeedLive:
 		err = g.supplyLive(ctx)
@@ -188,7 +191,7 @@ func (g *Gathering) supplyLive(ctx context.Context) error {
 	if err := g.Refresh(ctx); err != nil {
 		return err
 	}
-	if sameSpec {
+	if sameSpec && !evidence.Rollout.Evicts {
 		if anew := g.Facts.Evidence; anew.PodsRead { // The rotations were judged on these Pods.
 			evidence.Pods, evidence.PodsRead, evidence.PodsLate = anew.Pods, true, false
 		}

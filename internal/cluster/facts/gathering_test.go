@@ -66,7 +66,7 @@ func TestOnlyAWorkloadAtRestIsJudgedFromCaches(t *testing.T) {
 				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", ResourceVersion: "7", Generation: 1},
 				Status:     appsv1.DeploymentStatus{ObservedGeneration: 1, Replicas: 1, UpdatedReplicas: 1, AvailableReplicas: 1},
 			})
-			scopes := &Scopes{Cache: cache, Budgets: budget.Reader{Client: cache}, Workloads: &workload.Client{Live: live}}
+			scopes := &Scopes{Cache: cache, Budgets: budget.Reader{Client: cache}, Workloads: &workload.Client{Cache: cache, Live: live}}
 			g := (&Gatherer{Scopes: scopes, Owners: noOwners{}, Now: clock.Now, Local: clock}).Begin(web)
 			g.Sighting = g.Sighting.Next(web, clock.Now().Add(-tc.unchanged))
 			if err := g.ForRequest(t.Context(), &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: tc.phase}}); err != nil {

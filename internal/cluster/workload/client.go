@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 )
 
@@ -22,6 +23,8 @@ type Client struct {
 	Cache client.Reader
 	// Live reads from the API server.
 	Live client.Reader
+	// Rollouts serves the Argo Rollouts in place of Cache. If it is nil, they come from Live.
+	Rollouts Rollouts
 	// Writer writes stamps.
 	Writer client.Writer
 	// SigningKey returns the key that signs the record of displaced stamps. Without it no record is kept.
@@ -51,7 +54,7 @@ func References(object client.Object) []string {
 
 // Cached returns the workload from the cache, nil if there is none.
 func (c *Client) Cached(ctx context.Context, key Key) (*Workload, error) {
-	workload, err := get(ctx, c.Cache, key)
+	workload, err := get(ctx, c.Cache, c.rollouts(), key)
 	if workload != nil {
 		workload.cached = true
 	}
@@ -59,9 +62,14 @@ func (c *Client) Cached(ctx context.Context, key Key) (*Workload, error) {
 }
 
 // Read returns the workload from the API server, nil if there is none.
-func (c *Client) Read(ctx context.Context, key Key) (*Workload, error) { return get(ctx, c.Live, key) }
+func (c *Client) Read(ctx context.Context, key Key) (*Workload, error) {
+	return get(ctx, c.Live, &ListedRollouts{Live: c.Live}, key)
+}
 
-func get(ctx context.Context, reader client.Reader, key Key) (*Workload, error) {
+func get(ctx context.Context, reader client.Reader, rollouts Rollouts, key Key) (*Workload, error) {
+	if key.Kind == v1alpha1.ArgoRollout {
+		return ofRollout(rollouts.Get(ctx, key))
+	}
 	kind, known := kinds[key.Kind]
 	if !known {
 		return nil, fmt.Errorf("get workload %s: unknown kind", key)
@@ -82,7 +90,7 @@ func (c *Client) Consumers(ctx context.Context, namespace string, source deps.So
 		err := c.index(ctx, namespace)
 		return slices.Clone(c.indexed[namespace][source]), err
 	}
-	return c.list(ctx, client.InNamespace(namespace), client.MatchingFields{ReferenceIndex: source.String()})
+	return c.indexedBy(ctx, namespace, source.String())
 }
 
 func (c *Client) index(ctx context.Context, namespace string) error {
@@ -111,18 +119,38 @@ func (c *Client) index(ctx context.Context, namespace string) error {
 
 // Consumed reports whether any workload of the namespace consumes the source, from the cache.
 func (c *Client) Consumed(ctx context.Context, namespace string, source deps.Source) (bool, error) {
-	consumers, err := c.list(ctx, client.InNamespace(namespace), client.MatchingFields{ReferenceIndex: source.String()}, client.Limit(1))
+	consumers, err := c.indexedBy(ctx, namespace, source.String(), client.Limit(1))
 	return len(consumers) > 0, err
 }
 
 // InNamespace returns all workloads of the namespace, from the cache.
 func (c *Client) InNamespace(ctx context.Context, namespace string) ([]*Workload, error) {
-	return c.list(ctx, client.InNamespace(namespace))
+	return c.indexedBy(ctx, namespace, "")
+}
+
+// indexedBy lists the workloads of a namespace that have a value in the ReferenceIndex, or all for the empty value. The options apply
+// to the built-in kinds.
+func (c *Client) indexedBy(ctx context.Context, namespace, value string, options ...client.ListOption) ([]*Workload, error) {
+	if options = append(options, client.InNamespace(namespace)); value != "" {
+		options = append(options, client.MatchingFields{ReferenceIndex: value})
+	}
+	workloads, err := c.list(ctx, options...)
+	if err != nil {
+		return nil, err
+	}
+	rollouts, err := c.rollouts().In(ctx, namespace)
+	for _, found := range rollouts {
+		if workload, _ := Of(found); value == "" || slices.Contains(References(found), value) {
+			workload.cached = true
+			workloads = append(workloads, workload)
+		}
+	}
+	return workloads, err
 }
 
 func (c *Client) list(ctx context.Context, options ...client.ListOption) ([]*Workload, error) {
 	var workloads []*Workload
-	for _, name := range Kinds() {
+	for _, name := range builtIn {
 		list := kinds[name].list()
 		if err := c.Cache.List(ctx, list, options...); err != nil {
 			return nil, fmt.Errorf("list workloads of kind %s: %w", name, err)

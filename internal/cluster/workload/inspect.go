@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
@@ -33,7 +34,7 @@ func (c *Client) Inspect(workload *Workload) *Inspection {
 	return &Inspection{live: c.Live, namespaced: c.Namespaced, workload: workload}
 }
 
-// Revision returns the current revision of the workload, nil if there is none yet.
+// Revision returns the current revision of the workload, nil if there is none yet. That of an Argo Rollout comes from Evicted.
 func (i *Inspection) Revision(ctx context.Context) (*rollout.Revision, error) {
 	if i.workload.kind.replicaSets {
 		if err := i.listReplicaSets(ctx); err != nil {
@@ -150,7 +151,8 @@ func (i *Inspection) owns(ctx context.Context, pod *corev1.Pod) (bool, error) {
 		return true, nil
 	case !i.workload.kind.replicaSets || controller.Kind != "ReplicaSet":
 		return false, nil
-	case !i.listed && controller.Name == i.workload.Key.Name+"-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]:
+	case !i.listed && i.workload.Key.Kind == v1alpha1.Deployment &&
+		controller.Name == i.workload.Key.Name+"-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]:
 		return true, nil
 	}
 	if err := i.listReplicaSets(ctx); err != nil {

@@ -14,19 +14,17 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// apiVersion of all three kinds.
-const apiVersion = "apps/v1"
-
 // kind holds what differs between the kinds.
 type kind struct {
 	// short is the abbreviation that kubectl accepts.
 	short    string
 	is       func(client.Object) bool
 	object   func() client.Object
-	list     func() client.ObjectList
 	template func(client.Object) *corev1.PodTemplateSpec
 	selector func(client.Object) *metav1.LabelSelector
 	state    func(client.Object) rollout.State
+	// list is nil for a kind that the cache of the manager does not hold. Such a kind has no reduce either.
+	list func() client.ObjectList
 	// reduce drops the fields that state and revision do not read.
 	reduce func(client.Object)
 	// replicaSets is true if Pods belong to ReplicaSets, which are then also the revisions.
@@ -40,6 +38,7 @@ type kind struct {
 }
 
 var kinds = map[v1alpha1.WorkloadKind]*kind{
+	v1alpha1.ArgoRollout: argoRollout,
 	v1alpha1.Deployment: {
 		short:       "deploy",
 		is:          is[*appsv1.Deployment],
@@ -103,10 +102,13 @@ func KindNamed(word string) (v1alpha1.WorkloadKind, bool) {
 	return "", false
 }
 
-// Objects returns an empty object of each kind, for watches and caches.
+// builtIn lists the kinds that every cluster serves.
+var builtIn = []v1alpha1.WorkloadKind{v1alpha1.DaemonSet, v1alpha1.Deployment, v1alpha1.StatefulSet}
+
+// Objects returns an empty object of each built-in kind, for watches and caches.
 func Objects() []client.Object {
 	var objects []client.Object
-	for _, name := range Kinds() {
+	for _, name := range builtIn {
 		objects = append(objects, kinds[name].object())
 	}
 	return objects

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/foreign"
@@ -63,7 +61,7 @@ func (c *Client) Spelled(ctx context.Context, namespace string, source deps.Sour
 }
 
 func (c *Client) spelling(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
-	return c.list(ctx, client.InNamespace(namespace), client.MatchingFields{ReferenceIndex: listedValue(source)})
+	return c.indexedBy(ctx, namespace, listedValue(source))
 }
 
 // Union appends the workloads of the second list that the first one lacks.

@@ -32,7 +32,11 @@ func Slim(object any) (any, error) {
 	if selector := workload.kind.selector(cached); selector != nil {
 		selector.MatchLabels = intern.Map(selector.MatchLabels)
 	}
-	template := workload.template()
+	slimTemplate(workload.template())
+	return object, nil
+}
+
+func slimTemplate(template *corev1.PodTemplateSpec) {
 	slim := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{ResourceVersion: rollout.Digest(template)}}
 	slim.Labels = intern.Map(template.Labels)
 	slim.Annotations = slimAnnotations(template.Annotations)
@@ -40,7 +44,6 @@ func Slim(object any) (any, error) {
 	slim.Spec.InitContainers = slimContainers(template.Spec.InitContainers, slim.Spec.Volumes)
 	slim.Spec.Containers = slimContainers(template.Spec.Containers, slim.Spec.Volumes)
 	*template = slim
-	return object, nil
 }
 
 func slimMetadata(object client.Object) {

@@ -25,7 +25,7 @@ var ErrMoved = errors.New("the workload changed since it was judged")
 
 // ErrDropped says that the API server accepted the stamp and stored the workload without it.
 var ErrDropped = errors.New("the API server stored the workload without the annotation " + v1alpha1.RestartedAtAnnotation +
-	"; look for a mutating webhook or policy that removes it")
+	", or a Rollout without spec.restartAt; look for a mutating webhook or policy that removes it")
 
 // stampTries bounds how often a stamp is tried against a workload whose spec is being changed elsewhere (scaled, say).
 const stampTries = 10
@@ -41,6 +41,9 @@ type operation struct {
 // patch to the judged object. Stamp tolerates a change such as scaling, and returns ErrMoved if the template changed or the workload was
 // paused or recreated. For a cached workload, every field that a decision reads has to be unchanged.
 func (c *Client) Stamp(ctx context.Context, judged *Workload, value string) error {
+	if judged.Key.Kind == v1alpha1.ArgoRollout {
+		return c.stampRollout(ctx, judged, value)
+	}
 	current := judged
 	if judged.cached {
 		record, err := c.displacedBy(judged, value)

@@ -1,5 +1,5 @@
-// Package workload is the one seam over Deployments, StatefulSets and DaemonSets: it reads them, their revisions and
-// their Pods, and writes the stamp. It decides nothing.
+// Package workload is the one seam over the kinds of workloads: it reads them, their revisions and their Pods, and writes the
+// stamp. It decides nothing.
 package workload
 
 import (
@@ -36,7 +36,7 @@ func (k Key) objectKey() types.NamespacedName {
 	return types.NamespacedName{Namespace: k.Namespace, Name: k.Name}
 }
 
-// Workload is one Deployment, StatefulSet or DaemonSet. It is read-only: it may share memory with a cache.
+// Workload is one Deployment, StatefulSet, DaemonSet or Argo Rollout. It is read-only: it may share memory with a cache.
 type Workload struct {
 	Key    Key
 	object client.Object
@@ -86,7 +86,12 @@ func (w *Workload) PodLabels() labels.Set { return w.template().Labels }
 func (w *Workload) PodSpec() *corev1.PodSpec { return &w.template().Spec }
 
 // PodSpecs returns the spec of each template from which a restart would create Pods.
-func (w *Workload) PodSpecs() []*corev1.PodSpec { return []*corev1.PodSpec{w.PodSpec()} }
+func (w *Workload) PodSpecs() []*corev1.PodSpec {
+	if found, is := w.object.(*Rollout); is {
+		return found.PodSpecs()
+	}
+	return []*corev1.PodSpec{w.PodSpec()}
+}
 
 // Writes lists the last write of each field manager other than KICK. It is empty for a cached workload.
 func (w *Workload) Writes() []rollout.Write {
@@ -103,8 +108,13 @@ func (w *Workload) Writes() []rollout.Write {
 	return writes
 }
 
-// Stamp is the restartedAt annotation on the Pod template, empty if there is none.
-func (w *Workload) Stamp() string { return w.template().Annotations[v1alpha1.RestartedAtAnnotation] }
+// Stamp is the restartedAt annotation on the Pod template or the restartAt of a Rollout, empty if there is none.
+func (w *Workload) Stamp() string {
+	if found, is := w.object.(*Rollout); is {
+		return found.Stamp()
+	}
+	return w.template().Annotations[v1alpha1.RestartedAtAnnotation]
+}
 
 // TemplateAnnotations are the annotations of the Pod template. A workload from the cache has only the stamp.
 func (w *Workload) TemplateAnnotations() map[string]string { return w.template().Annotations }
@@ -120,12 +130,12 @@ func (w *Workload) Template() string { return string(w.UID()) + "/" + rollout.Di
 
 // TargetRef is the reference that a KickRequest holds to the workload.
 func (w *Workload) TargetRef() v1alpha1.TargetRef {
-	return v1alpha1.TargetRef{APIVersion: apiVersion, Kind: w.Key.Kind, Name: w.Key.Name, UID: w.UID()}
+	return v1alpha1.TargetRef{APIVersion: w.Key.Kind.GroupVersion().String(), Kind: w.Key.Kind, Name: w.Key.Name, UID: w.UID()}
 }
 
 // OwnerReference makes the garbage collector delete an object with the workload.
 func (w *Workload) OwnerReference() metav1.OwnerReference {
-	return metav1.OwnerReference{APIVersion: apiVersion, Kind: string(w.Key.Kind), Name: w.Key.Name, UID: w.UID()}
+	return metav1.OwnerReference{APIVersion: w.Key.Kind.GroupVersion().String(), Kind: string(w.Key.Kind), Name: w.Key.Name, UID: w.UID()}
 }
 
 func (w *Workload) template() *corev1.PodTemplateSpec { return w.kind.template(w.object) }

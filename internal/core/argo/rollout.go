@@ -86,6 +86,13 @@ type Condition struct {
 	Status metav1.ConditionStatus `json:"status"`
 }
 
+// Clone returns a copy whose metadata may be modified. Nobody modifies the rest, so the copy shares it.
+func (r *Rollout) Clone() *Rollout {
+	copied := *r
+	copied.ObjectMeta = *r.DeepCopy()
+	return &copied
+}
+
 // Observed is the generation that the controller has seen.
 func (r *Rollout) Observed() int64 {
 	generation, _ := strconv.ParseInt(r.Status.ObservedGeneration, 10, 64)

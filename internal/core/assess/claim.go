@@ -79,7 +79,7 @@ func (e Exceptions) Caveat() string {
 
 // Sentence says what the Pods carry, with all exceptions. The request, explain and wait all end with it.
 func (a Assessment) Sentence() string {
-	if a.Situation == Lent || a.Situation == Lending {
+	if a.Lends() {
 		return a.subject.lending()
 	}
 	if pods := a.Except.Unready; len(pods) > 0 {

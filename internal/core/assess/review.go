@@ -25,7 +25,7 @@ type Review struct {
 // Review adds the proofs.
 func (a Assessment) Review() Review {
 	s := a.subject
-	if a.Situation == Lent || a.Situation == Lending {
+	if a.Lends() {
 		return Review{Assessment: a}
 	}
 	r := Review{Assessment: a, Proofs: freshness.Explain(a.Changes, s.evidence), Lacked: freshness.Changes{}}
@@ -99,8 +99,6 @@ const (
 	Delivered
 	// Undeliverable means that the restart has failed, and KICK makes no other one for these changes.
 	Undeliverable
-	// Elsewhere means that the Pods of another workload matter, which Sentence names.
-	Elsewhere
 )
 
 // Delivery concludes the review.
@@ -110,8 +108,6 @@ func (r Review) Delivery() Delivery {
 	switch r.Situation {
 	case Fresh, Sourceless, Adopted:
 		return Delivered
-	case Lent, Lending:
-		return Elsewhere
 	case AtRest:
 		if carried {
 			return Delivered

@@ -55,3 +55,6 @@ func (s *subject) lending() string {
 		return fmt.Sprintf("%s%s; no policy manages %s: one has to select it by its own %s", said, never, runner.ID, remedy)
 	}
 }
+
+// Lends reports whether another workload runs the template. Sentence then names that workload.
+func (a Assessment) Lends() bool { return a.Situation == Lent || a.Situation == Lending }

@@ -35,12 +35,13 @@ type Cluster struct {
 	KickNamespace string
 }
 
-// Scheme holds the types of Kubernetes, cert-manager and KICK.
+// Scheme holds the types of Kubernetes, cert-manager, Argo Rollouts and KICK.
 func Scheme() *runtime.Scheme {
 	scheme := runtime.NewScheme()
 	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
 	utilruntime.Must(certmanagerv1.AddToScheme(scheme))
 	utilruntime.Must(v1alpha1.AddToScheme(scheme))
+	utilruntime.Must(workload.AddToScheme(scheme))
 	return scheme
 }
 

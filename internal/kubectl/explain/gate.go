@@ -14,7 +14,7 @@ import (
 )
 
 func linksOf(in Input, explanation request.Explanation) []Link {
-	if !in.Facts.Scope.Managed() {
+	if !in.Facts.Scope.Managed() || explanation.Lends() {
 		return nil
 	}
 	var links []Link
@@ -68,6 +68,8 @@ func whyOpen(name gate.Name, in Input, asked gate.Input) string {
 		}
 		return waited(asked, asked.Scope.MinInterval(), fmt.Sprintf("the last restart was at %s, and the minimum interval has passed",
 			asked.Last.At.UTC().Format(time.RFC3339)))
+	case gate.LinkEviction:
+		return cmp.Or(asked.Eviction.Blocked(), asked.Eviction.Downtime(), "Argo Rollouts can evict the Pods while others serve")
 	case gate.LinkBudget:
 		return budgetsAllow(asked)
 	case gate.LinkCanary:
@@ -130,7 +132,7 @@ func ownerAllows(asked gate.Input) string {
 // unused reports whether a link has nothing to ask for this workload.
 func unused(name gate.Name, in Input) bool {
 	return name == gate.LinkBudget && len(in.Facts.Budgets.Selecting) == 0 || name == gate.LinkCanary && in.Facts.Scope.Canaries() == 0 ||
-		name == gate.LinkHelm && in.Facts.Release.Name == ""
+		name == gate.LinkHelm && in.Facts.Release.Name == "" || name == gate.LinkEviction && !in.Facts.Evidence.Rollout.Evicts
 }
 
 func releaseAllows(asked gate.Input) string {

@@ -281,6 +281,9 @@ func carriedVerdict(in Input, review assess.Review) Verdict {
 }
 
 func decisionOf(in Input, explanation request.Explanation) Decision {
+	if explanation.Lends() {
+		return Decision{Action: ActionNothing, Reason: v1alpha1.ReasonTemplateOnly, Message: explanation.Sentence()}
+	}
 	if in.Blind {
 		return Decision{Action: ActionUnknown, Message: "the decision depends on the ledger" + quoteRequest(in.Request)}
 	}

@@ -71,7 +71,7 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 		g.Facts.RequestGeneration, g.Facts.Manual = r.request.Generation, r.request.Spec.Manual
 		g.Facts.Denied, g.Request = r.denied(), &r.request.Status
 	}
-	if err := cmp.Or(refresh(ctx, g), g.AskBudgets(ctx), r.askRelease(ctx, g), r.askKeys(ctx, g)); err != nil {
+	if err := cmp.Or(refresh(ctx, g), g.AskRunner(ctx), g.AskBudgets(ctx), r.askRelease(ctx, g), r.askKeys(ctx, g)); err != nil {
 		return assess.Facts{}, err
 	}
 	g.Facts.Live, g.Facts.Writes, g.Facts.Hazard = true, r.target.Writes(), r.target.Manifest().Hazard()

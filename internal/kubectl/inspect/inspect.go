@@ -37,6 +37,7 @@ type Inspector struct {
 	owners   *owner.Reader
 	policies *policyReader
 	sources  *source.Snapshots
+	rollouts *workload.ListedRollouts
 	// listed holds the requests of all workloads during a preview.
 	listed map[workload.Key]*v1alpha1.KickRequest
 	// Unseen lists what the user may not read of the installation.
@@ -46,7 +47,7 @@ type Inspector struct {
 // New reads the installation and the ledger of a namespace.
 func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*Inspector, error) {
 	i := &Inspector{cluster: cluster, namespace: namespace, policies: &policyReader{Reader: cluster.Client}}
-	i.sources = &source.Snapshots{Live: cluster.Client}
+	i.sources, i.rollouts = &source.Snapshots{Live: cluster.Client}, &workload.ListedRollouts{Live: cluster.Client}
 	installed, err := cluster.Manager(ctx)
 	switch {
 	case apierrors.IsForbidden(err):

@@ -34,6 +34,9 @@ func (i *Inspector) previews() bool { return i.policies.assumed != nil }
 func (i *Inspector) Scopes() *facts.Scopes {
 	scopes := Scopes(i.cluster, i.installed)
 	scopes.Cache = i.policies
+	if i.previews() { // A preview asks about many workloads at one moment.
+		scopes.Workloads.Rollouts = i.rollouts
+	}
 	return scopes
 }
 

@@ -1,0 +1,57 @@
+package queue
+
+import (
+	"context"
+	"reflect"
+	"sync"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	ctrlsource "sigs.k8s.io/controller-runtime/pkg/source"
+)
+
+// Feed brings controllers the objects of a kind that the cache of the manager does not hold.
+type Feed struct {
+	// Replay is called when a controller has joined. It has to tell the feed of all objects.
+	Replay func(context.Context)
+
+	mu        sync.Mutex
+	listeners []func(ctx context.Context, object client.Object, deleted bool)
+}
+
+// Tell passes on an object that has appeared, changed or gone.
+func (f *Feed) Tell(ctx context.Context, object client.Object, deleted bool) {
+	f.mu.Lock()
+	listeners := f.listeners
+	f.mu.Unlock()
+	for _, listen := range listeners {
+		listen(ctx, object, deleted)
+	}
+}
+
+// Join has a controller treat the objects of a feed as it treats those of a kind that it watches. Every change counts as a creation,
+// because it may lie in another object.
+func (l *Loop[K]) Join(feed *Feed, like client.Object) {
+	for _, watch := range l.Watches {
+		if reflect.TypeOf(watch.Object) != reflect.TypeOf(like) {
+			continue
+		}
+		l.feeds = append(l.feeds, ctrlsource.TypedFunc[K](func(ctx context.Context, q Queue[K]) error {
+			feed.listen(ctx, func(ctx context.Context, object client.Object, deleted bool) {
+				if deleted {
+					watch.Handler.Delete(ctx, event.DeleteEvent{Object: object}, q)
+				} else {
+					watch.Handler.Create(ctx, event.CreateEvent{Object: object}, q)
+				}
+			})
+			return nil
+		}))
+	}
+}
+
+func (f *Feed) listen(ctx context.Context, listener func(context.Context, client.Object, bool)) {
+	f.mu.Lock()
+	f.listeners = append(f.listeners, listener)
+	f.mu.Unlock()
+	f.Replay(ctx)
+}

@@ -1,0 +1,49 @@
+package facts
+
+import (
+	"context"
+	"errors"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
+)
+
+// AskRunner looks for a workload that runs the template of a managed one.
+func (g *Gathering) AskRunner(ctx context.Context) error {
+	if g.Facts.Runner = (assess.Runner{}); !g.Facts.Scope.Managed() {
+		return nil
+	}
+	runner, err := g.Scopes.Workloads.Runner(ctx, g.Workload)
+	if errors.Is(err, workload.ErrRolloutsUnseen) || apierrors.IsForbidden(err) {
+		g.Facts.Runner.Unseen = true
+		return nil
+	}
+	if runner == nil {
+		return err
+	}
+	scope, err := g.Scopes.Of(ctx, runner)
+	g.Facts.Runner = assess.Runner{ID: runner.Key.ID(), Managed: scope.Managed()}
+	return err
+}
+
+// supplyEvicted lists the Pods of an Argo Rollout. They also stand for its revision and the state of its restart.
+func (g *Gathering) supplyEvicted(ctx context.Context) error {
+	evidence := &g.Facts.Evidence
+	if !evidence.PodsRead {
+		if err := g.supplyPods(ctx, false); err != nil {
+			return err
+		}
+	}
+	evicted, err := g.inspection.Evicted(ctx, g.Now())
+	if err != nil {
+		return err
+	}
+	evicted.Eviction.Budgets, err = g.Scopes.Budgets.In(ctx, g.Workload.Key.Namespace)
+	if err != nil && !apierrors.IsForbidden(err) {
+		return err
+	}
+	evidence.Rollout, evidence.Revision, evidence.RevisionRead, g.Facts.Eviction = evicted.State, evicted.Revision, true, &evicted.Eviction
+	return nil
+}

@@ -1,0 +1,180 @@
+// Package rollouts watches the Rollouts of Argo Rollouts with their ReplicaSets. It watches nothing in a cluster without their CRD, and
+// no ReplicaSet until a policy asks for the kind.
+package rollouts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/optional"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/argo"
+	"github.com/kick-dev/kick/internal/core/feature"
+)
+
+// The indexes. Each value begins with the namespace.
+const (
+	byLender = "lender"
+	byOwner  = "owner"
+)
+
+// Cache implements workload.Rollouts. Its functions have to be set before the watcher starts.
+type Cache struct {
+	// Wanted reports whether a policy asks for the kind.
+	Wanted func(context.Context) (bool, error)
+	// Changed is told of a Rollout whose ReplicaSets can be read, whenever it or one of them has changed.
+	Changed func(ctx context.Context, object client.Object, deleted bool)
+	// Lent is told of a Deployment that has got or lost its Rollout, and Turned of each change of the Availability.
+	Lent   func(...workload.Key)
+	Turned func(context.Context)
+
+	rollouts, sets *optional.Watch
+	// unwanted is the last answer of Wanted, turned round so that the lack of one counts as yes.
+	unwanted atomic.Bool
+}
+
+// NewCache adds the kinds to a watcher, for some namespaces; nil stands for all.
+func NewCache(watcher *optional.Watcher, namespaces []string) *Cache {
+	c := &Cache{}
+	c.rollouts = watcher.Add(optional.Kind{
+		Resource: feature.ArgoRollouts.Resource, Namespaces: namespaces, Reduce: reduced(workload.SlimRollout),
+		Indexes: map[string]func(any) []string{byLender: lenderOf}, Wanted: c.wanted, Changed: c.rolloutChanged,
+		Turned: func(ctx context.Context) {
+			watcher.Nudge() // The ReplicaSets may be wanted now.
+			c.turned(ctx)
+		},
+	})
+	c.sets = watcher.Add(optional.Kind{
+		Resource: appsv1.SchemeGroupVersion.WithResource("replicasets"), Namespaces: namespaces, LabelSelector: argo.HashLabel,
+		Reduce: reduced(workload.SlimReplicaSet), Indexes: map[string]func(any) []string{byOwner: ownerOf},
+		Changed: c.setChanged, Turned: c.turned,
+		Wanted: func(ctx context.Context) (bool, error) {
+			wanted, err := c.wanted(ctx)
+			return wanted && c.rollouts.Availability().State == optional.Readable, err
+		},
+	})
+	return c
+}
+
+// reduced decodes and slims objects. The CRD has checked the types of the fields that are read.
+func reduced[T any](slim func(*T)) func(*unstructured.Unstructured) any {
+	return func(read *unstructured.Unstructured) any {
+		object := new(T)
+		_ = runtime.DefaultUnstructuredConverter.FromUnstructured(read.Object, object)
+		slim(object)
+		return object
+	}
+}
+
+func lenderOf(object any) []string {
+	if r := object.(*workload.Rollout); r.Lender() != "" {
+		return []string{r.Namespace + "/" + r.Lender()}
+	}
+	return nil
+}
+
+func ownerOf(object any) []string {
+	set := object.(*appsv1.ReplicaSet)
+	if owner := metav1.GetControllerOfNoCopy(set); owner != nil && owner.Kind == string(v1alpha1.ArgoRollout) {
+		return []string{set.Namespace + "/" + owner.Name}
+	}
+	return nil
+}
+
+func (c *Cache) wanted(ctx context.Context) (bool, error) {
+	wanted, err := c.Wanted(ctx)
+	c.unwanted.Store(!wanted && err == nil)
+	return wanted, err
+}
+
+// Availability says whether KICK can manage Rollouts. It waits for the first lists.
+func (c *Cache) Availability(ctx context.Context) optional.Availability {
+	if found := c.rollouts.Settle(ctx); found.State != optional.Readable {
+		return found
+	}
+	return c.sets.Settle(ctx)
+}
+
+// readable fails while a list is under way. Going on without Rollouts could pass a canary among them.
+func (c *Cache) readable(ctx context.Context) (bool, error) {
+	found := c.Availability(ctx)
+	if found.State == optional.Pending {
+		return false, errors.New(found.Message)
+	}
+	return found.State == optional.Readable, nil
+}
+
+// Get implements workload.Rollouts.
+func (c *Cache) Get(ctx context.Context, key workload.Key) (*workload.Rollout, error) {
+	if readable, err := c.readable(ctx); !readable {
+		return nil, err
+	}
+	return c.joined(c.rollouts.Get(key.Namespace, key.Name)), nil
+}
+
+// In implements workload.Rollouts. It has none for a cluster whose policies have never asked for the kind.
+func (c *Cache) In(ctx context.Context, namespace string) (rollouts []*workload.Rollout, err error) {
+	if c.sets.Availability().State != optional.Readable {
+		if wanted, err := c.stillWanted(ctx); !wanted {
+			return nil, err
+		}
+	}
+	if readable, err := c.readable(ctx); !readable {
+		return nil, err
+	}
+	for _, object := range c.rollouts.In(namespace) {
+		rollouts = append(rollouts, c.joined(object))
+	}
+	slices.SortFunc(rollouts, func(a, b *workload.Rollout) int { return cmp.Compare(a.Name, b.Name) })
+	return rollouts, nil
+}
+
+// stillWanted spares most clusters a look at all policies. The watcher asks again as soon as a policy changes.
+func (c *Cache) stillWanted(ctx context.Context) (bool, error) {
+	if c.unwanted.Load() {
+		return false, nil
+	}
+	return c.wanted(ctx)
+}
+
+// Running implements workload.Rollouts.
+func (c *Cache) Running(ctx context.Context, deployment workload.Key) (*workload.Rollout, error) {
+	found := c.rollouts.Settle(ctx)
+	running := c.rollouts.ByIndex(byLender, deployment.Namespace+"/"+deployment.Name)
+	switch {
+	case len(running) > 0:
+		return c.joined(slices.MinFunc(running, func(a, b any) int {
+			return cmp.Compare(a.(*workload.Rollout).Name, b.(*workload.Rollout).Name)
+		})), nil
+	case found.State == optional.Pending:
+		return nil, errors.New(found.Message)
+	case found.State == optional.Forbidden:
+		return nil, workload.ErrRolloutsUnseen
+	default:
+		return nil, nil
+	}
+}
+
+// joined gives a cached Rollout its ReplicaSets. It returns nil for nil.
+func (c *Cache) joined(object any) *workload.Rollout {
+	r, found := object.(*workload.Rollout)
+	if !found {
+		return nil
+	}
+	var sets []appsv1.ReplicaSet
+	for _, set := range c.sets.ByIndex(byOwner, r.Namespace+"/"+r.Name) {
+		sets = append(sets, *set.(*appsv1.ReplicaSet))
+	}
+	slices.SortFunc(sets, func(a, b appsv1.ReplicaSet) int { return cmp.Compare(a.Name, b.Name) })
+	return r.With(sets)
+}

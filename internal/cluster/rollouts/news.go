@@ -1,0 +1,54 @@
+package rollouts
+
+import (
+	"context"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/internal/cluster/optional"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+func (c *Cache) rolloutChanged(ctx context.Context, before, after any) {
+	for _, object := range []any{before, after} {
+		if r, found := object.(*workload.Rollout); found {
+			w, _ := workload.Of(r)
+			if lender, has := w.Lender(); has {
+				c.Lent(lender)
+			}
+		}
+	}
+	if after == nil {
+		c.tell(ctx, before, true)
+	} else {
+		c.tell(ctx, after, false)
+	}
+}
+
+func (c *Cache) setChanged(ctx context.Context, before, after any) {
+	for _, object := range []any{before, after} {
+		if set, found := object.(*appsv1.ReplicaSet); found && len(ownerOf(set)) > 0 {
+			c.tell(ctx, c.rollouts.Get(set.Namespace, metav1.GetControllerOfNoCopy(set).Name), false)
+		}
+	}
+}
+
+// turned makes up for the news that was held back while the ReplicaSets could not be read.
+func (c *Cache) turned(ctx context.Context) {
+	c.Replay(ctx)
+	c.Turned(ctx)
+}
+
+// Replay tells Changed of every Rollout, for a listener that comes late.
+func (c *Cache) Replay(ctx context.Context) {
+	for _, object := range c.rollouts.In(metav1.NamespaceAll) {
+		c.tell(ctx, object, false)
+	}
+}
+
+func (c *Cache) tell(ctx context.Context, object any, deleted bool) {
+	if r := c.joined(object); r != nil && c.sets.Availability().State == optional.Readable {
+		c.Changed(ctx, r, deleted)
+	}
+}
