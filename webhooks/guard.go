@@ -95,6 +95,9 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 		}
 		judged.historyRead = true
 	}
+	if judge(judged).effect != allow && judged.place != restartAt {
+		judged.runner = g.runnerOf(ctx, request)
+	}
 	return respond(judge(judged), change)
 }
 
@@ -106,6 +109,7 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 		own:    g.account != "" && request.UserInfo.Username == g.account,
 		exempt: g.exempt.cover(request.UserInfo),
 
+		promoted: promotes(old, updated),
 		momentary: momentary(updated.stamp(in), g.clock.Now()),
 	}
 	if in == restartAt { // No revision carries it.
@@ -122,12 +126,17 @@ func answer(decision verdict, request admission.Request) admission.Response {
 		decision.effect = deny
 	}
 	response := admission.Allowed("")
-	switch decision.effect {
-	case deny:
-		response = admission.Denied(objection(decision) + "\n  " + command("restart", request))
-	case warn, redirect: // A stamp to redirect gets here only if the redirector has failed.
-		response = response.WithWarnings(objection(decision) + " " + command("restart", request))
-	default:
+	objected, target := objection(decision), writtenTo(request)
+	if decision.runner.Name != "" {
+		objected, target = short(decision.runner)+" runs this template, and a stamp here starts a release of it; "+objected, decision.runner
+	}
+	switch {
+	case decision.rule == ruleTemplateOnly:
+		response = response.WithWarnings(objected)
+	case decision.effect == deny:
+		response = admission.Denied(objected + "\n  " + command("restart", target))
+	case decision.effect == warn, decision.effect == redirect: // A stamp to redirect gets here only if the redirector has failed.
+		response = response.WithWarnings(objected + " " + command("restart", target))
 	}
 	return audited(response, decision)
 }

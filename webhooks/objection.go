@@ -2,17 +2,22 @@ package webhooks
 
 import (
 	"fmt"
-	"strings"
 
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// command is a command of the plugin for the written workload. It ends a message, so that people can copy it.
-func command(verb string, request admission.Request) string {
-	return fmt.Sprintf("kubectl kick %s %s/%s -n %s", verb, strings.ToLower(request.Kind.Kind), request.Name, request.Namespace)
+// writtenTo names the workload of a write.
+func writtenTo(request admission.Request) workload.Key {
+	return workload.Key{Namespace: request.Namespace, Kind: v1alpha1.WorkloadKind(request.Kind.Kind), Name: request.Name}
+}
+
+// command is a command of the plugin for a workload. It ends a message, so that people can copy it.
+func command(verb string, target workload.Key) string {
+	return fmt.Sprintf("kubectl kick %s %s -n %s", verb, short(target), target.Namespace)
 }
 
 // named names a policy, and says so if it restarts nothing at present.
@@ -30,6 +35,8 @@ func named(p policy.Policy) string {
 // objection says why the guard objects to a restart. The command that asks KICK has to follow.
 func objection(of verdict) string {
 	switch {
+	case of.rule == ruleTemplateOnly:
+		return "no policy guards that workload"
 	case of.rule == ruleScheduled:
 		return named(of.policy) + " cannot redirect a restartAt in the future. When it is time, run:"
 	case of.place == restartAt && (of.rule == ruleDeclared || of.deploy):

@@ -25,19 +25,28 @@ type past struct {
 	issued bool
 }
 
-// recall looks up the past of the value that a write brings. Most values need only the list of revisions.
-func (g *guard) recall(ctx context.Context, request admission.Request, change *edit) (known past, err error) {
+// stored decodes the whole workload as it was before the write.
+func (g *guard) stored(request admission.Request) (*workload.Workload, error) {
 	object, _ := workload.NewObject(v1alpha1.WorkloadKind(request.Kind.Kind)) // review knows the kind.
 	if err := g.decoder.DecodeRaw(request.OldObject, object); err != nil {
-		return known, fmt.Errorf("decode the old object: %w", err)
+		return nil, fmt.Errorf("decode the old object: %w", err)
 	}
 	object.SetNamespace(request.Namespace)
 	old, _ := workload.Of(object)
+	return old, nil
+}
+
+// recall looks up the past of the value that a write brings. Most values need only the list of revisions.
+func (g *guard) recall(ctx context.Context, request admission.Request, change *edit) (known past, err error) {
+	old, err := g.stored(request)
+	if err != nil {
+		return known, err
+	}
 	known.history, err = g.scopes.Workloads.Inspect(old).Stamps(ctx, string(change.place))
 	if err != nil || change.place != v1alpha1.RestartedAtAnnotation || slices.Contains(known.history, change.stamp) {
 		return known, err
 	}
-	if record := displaced.In(object.GetAnnotations()); record.Has(change.stamp) {
+	if record := displaced.In(old.Object().GetAnnotations()); record.Has(change.stamp) {
 		key, err := g.ledger.Key(ctx)
 		if err != nil {
 			return known, err
@@ -55,7 +64,7 @@ func (g *guard) recall(ctx context.Context, request admission.Request, change *e
 
 // issued reports whether KICK wrote a stamp: any workload still has it from KICK, or a request of the namespace remembers it.
 func (g *guard) issued(ctx context.Context, namespace, stamp string, at time.Time) (bool, error) {
-	workloads, err := g.scopes.Workloads.InNamespace(ctx, metav1.NamespaceAll)
+	workloads, err := withoutRollouts(g.scopes.Workloads).InNamespace(ctx, metav1.NamespaceAll)
 	if err != nil {
 		return false, err
 	}

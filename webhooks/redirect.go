@@ -39,7 +39,7 @@ func (r *redirector) Handle(ctx context.Context, written admission.Request) admi
 		}
 		if len(response.Warnings) == 0 { // A repeated value has been told that nothing restarts.
 			response = response.WithWarnings(
-				fmt.Sprintf("KICK restarts this %s. Follow it with: %s", r.when(ctx, written, decision), command("wait", written)))
+				fmt.Sprintf("KICK restarts this %s. Follow it with: %s", r.when(ctx, written, decision), command("wait", writtenTo(written))))
 		}
 		return audited(response, decision)
 	})

@@ -2,8 +2,11 @@ package webhooks
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/json"
@@ -20,6 +23,7 @@ type restartable struct {
 	Metadata struct {
 		Labels      labels.Set        `json:"labels"`
 		Annotations map[string]string `json:"annotations"`
+		Owners []metav1.OwnerReference `json:"ownerReferences"`
 	} `json:"metadata"`
 	Spec struct {
 		RestartAt *string `json:"restartAt"`
@@ -108,6 +112,17 @@ func placeOf(old, updated restartable) place {
 	default:
 		return v1alpha1.RestartedAtAnnotation
 	}
+}
+
+// flaggerID is the annotation of the Pod template that Flagger renews whenever it promotes a target.
+const flaggerID place = "flagger-id"
+
+// promotes reports whether a write is Flagger's promotion, which copies the target's template to the primary with any stamp on it.
+func promotes(old, updated restartable) bool {
+	return updated.stamp(flaggerID) != nil && !ptr.Equal(old.stamp(flaggerID), updated.stamp(flaggerID)) &&
+		slices.ContainsFunc(old.Metadata.Owners, func(owner metav1.OwnerReference) bool {
+			return ptr.Deref(owner.Controller, false) && owner.Kind == "Canary" && strings.HasPrefix(owner.APIVersion, "flagger.app/")
+		})
 }
 
 // skew is how far the clock of a person who restarts a Rollout may be ahead.

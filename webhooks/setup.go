@@ -55,7 +55,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	if err != nil {
 		return fmt.Errorf("register the metrics: %w", err)
 	}
-	workloads := &workload.Client{Cache: mgr.GetCache(), Live: mgr.GetAPIReader()}
+	workloads := &workload.Client{Cache: mgr.GetCache(), Live: &sparingReader{Reader: mgr.GetAPIReader(), clock: clock.RealClock{}}}
 	scopes := &facts.Scopes{Cache: mgr.GetCache(), Workloads: workloads, Reserved: options.Namespace, Watched: options.WatchNamespaces}
 	stored := ledger.Follower{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
 	restarts := &guard{

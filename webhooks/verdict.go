@@ -7,6 +7,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -22,11 +23,15 @@ type write struct {
 	momentary bool
 	// rolls is true if the Pod template changes in more than the stamp. declared is true if the stamp comes from an applied manifest.
 	rolls, declared bool
+	// promoted is true if Flagger copies the template of its target to the primary.
+	promoted bool
 	// guards are the policies that select the workload.
 	guards []policy.Policy
 	// past is read only where the verdict depends on it.
 	past
 	historyRead bool
+	// runner is looked up only for a foreign restart. It is nil if the workload runs its own template.
+	runner *runner
 }
 
 // rule names the reason of a verdict.
@@ -46,6 +51,8 @@ const (
 	ruleNotGuarded rule = "NotGuarded"
 	// ruleEarlier: the restartAt of a Rollout goes back to a date that was due already, as when a manifest holds an old one.
 	ruleEarlier rule = "Earlier"
+	// rulePromoted: Flagger has written the copies of the sources already, so a refusal would leave the old template on new content.
+	rulePromoted rule = "Promoted"
 	// ruleKnownRevision: a revision of the workload carries the value; this is how a rollback writes.
 	ruleKnownRevision rule = "KnownRevision"
 	// ruleDisplaced: KICK has overwritten the value on this workload, and a manifest that still holds it is applied again.
@@ -58,6 +65,8 @@ const (
 	ruleDeclared rule = "Declared"
 	// ruleScheduled: under Redirect, restartAt lies in the future. KICK would restart sooner than the writer has asked.
 	ruleScheduled rule = "Scheduled"
+	// ruleTemplateOnly: another workload runs the template, and no policy guards that one.
+	ruleTemplateOnly rule = "TemplateOnly"
 	// ruleForeignRestart: none of the above. Somebody restarts a workload that KICK manages.
 	ruleForeignRestart rule = "ForeignRestart"
 )
@@ -84,6 +93,8 @@ type verdict struct {
 	deploy bool
 	// place is where the stamp of a foreign restart stands.
 	place place
+	// runner is the workload to restart instead of the written one, if any.
+	runner workload.Key
 }
 
 // judge applies the rules to an update of a workload.
@@ -102,6 +113,8 @@ func judge(w write) verdict {
 		return verdict{rule: ruleNotGuarded, policy: deciding}
 	case w.earlier:
 		return verdict{rule: ruleEarlier, policy: deciding}
+	case w.promoted:
+		return verdict{rule: rulePromoted, policy: deciding}
 	case !w.historyRead && !w.momentary:
 		return verdict{effect: readHistory}
 	case slices.Contains(w.history, *w.updated):
@@ -110,6 +123,8 @@ func judge(w write) verdict {
 		return verdict{rule: ruleDisplaced, policy: deciding}
 	case w.issued && w.rolls:
 		return verdict{rule: ruleCopied, policy: deciding}
+	case w.runner != nil:
+		return judgeLent(w)
 	default:
 		decision := judgeForeign(w, deciding)
 		decision.place = w.place

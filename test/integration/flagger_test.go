@@ -1,0 +1,103 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// flaggerPair is the target web, which is being analysed, and its primary. Flagger tracks the Secret db, so the primary consumes a copy.
+// Both consume the Secret tls directly. The garbage collector leaves the primary alone, since it does not know the kind of its owner.
+func flaggerPair(ctx context.Context, namespace string) (target, primary *appsv1.Deployment) {
+	GinkgoHelper()
+	create(ctx, secret(namespace, "db", "1"), secret(namespace, "db-primary", "1"), secret(namespace, "tls", "1"))
+	target = deployment(namespace, "web", envFromSecret("db"), envFromSecret("tls"))
+	primary = deployment(namespace, "web-primary", envFromSecret("db-primary"), envFromSecret("tls"))
+	primary.OwnerReferences = []metav1.OwnerReference{
+		{APIVersion: "flagger.app/v1beta1", Kind: "Canary", Name: "web", UID: "canary-of-web", Controller: new(true)},
+	}
+	primary.Spec.Template.Annotations = map[string]string{"flagger-id": "first"}
+	return target, primary
+}
+
+// lends waits until the request of a target says that the primary runs its template.
+func lends(ctx context.Context, target client.Object) {
+	GinkgoHelper()
+	Eventually(func(g Gomega) {
+		found, err := requestOf(ctx, target)
+		g.Expect(err).NotTo(HaveOccurred())
+		g.Expect(found.Status.Phase).To(Equal(v1alpha1.PhaseNoLongerRequired))
+		g.Expect(found.Status.Ready()).To(And(
+			HaveField("Reason", v1alpha1.ReasonTemplateOnly), HaveField("Message", ContainSubstring("deployment/web-primary"))))
+	}).WithContext(ctx).Should(Succeed())
+}
+
+var _ = Describe("A Flagger Canary", func() {
+	It("rolls out a tracked source by itself, and its promotion passes the guard", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		target, primary := flaggerPair(ctx, namespace)
+		target.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: "from a manifest"}
+		adopted(ctx, namespace, target, primary)
+		guarded(ctx, primary)
+		rewrite(ctx, secret(namespace, "db", ""), "2")
+		barrier(ctx, namespace)
+		lends(ctx, target)
+
+		By("promoting the copy and the template, with the target's stamp")
+		policy := everything(namespace)
+		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true }) // No restart can come between the two writes.
+		Eventually(func() int64 { refresh(ctx, policy); return policy.Generation - policy.Status.ObservedGeneration }).
+			WithContext(ctx).Should(BeZero())
+		rewrite(ctx, secret(namespace, "db-primary", ""), "2")
+		blocked(ctx, v1alpha1.ReasonSuspended, primary)
+		nextSecond()
+		change(ctx, primary, func(d *appsv1.Deployment) {
+			d.Spec.Template.Annotations = map[string]string{"flagger-id": "second", v1alpha1.RestartedAtAnnotation: "from a manifest"}
+		})
+		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, primary)
+		restarted(ctx, 1, primary)
+		Expect(revisions(ctx, target)).To(Equal(1))
+	}, NodeTimeout(patience*3))
+
+	It("has only its primary restarted for an untracked source", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		target, primary := flaggerPair(ctx, namespace)
+		adopted(ctx, namespace, target, primary)
+		rewrite(ctx, secret(namespace, "tls", ""), "2")
+		reached(ctx, v1alpha1.PhaseSucceeded, primary)
+		lends(ctx, target)
+		restarted(ctx, 1, primary)
+		restarted(ctx, 0, target)
+		Expect(k8s.Patch(ctx, copyOf(target), restartPatch("by hand"))).To(
+			MatchError(HaveSuffix("kubectl kick restart deployment/web-primary -n " + namespace)))
+	}, NodeTimeout(patience*3))
+
+	It("gets warnings if a policy selects the target alone", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		target, primary := flaggerPair(ctx, namespace)
+		create(ctx, target, primary)
+		warned, config := &warnings{}, bed.RESTConfig()
+		config.WarningHandler = warned
+		user := clientOf(config)
+		Eventually(func(g Gomega) {
+			warned.texts = nil
+			g.Expect(user.Create(ctx, labelled(namespace, "web"), client.DryRunAll)).To(Succeed())
+			g.Expect(warned.texts).To(ContainElement(ContainSubstring("deployment/web-primary (for deployment/web)")))
+		}).WithContext(ctx).Should(Succeed())
+		create(ctx, labelled(namespace, "web"))
+		Eventually(func(g Gomega) {
+			warned.texts = nil
+			g.Expect(user.Patch(ctx, copyOf(target), restartPatch("by hand"), client.DryRunAll)).To(Succeed())
+			g.Expect(warned.texts).To(ConsistOf(HavePrefix("deployment/web-primary runs this template")))
+		}).WithContext(ctx).Should(Succeed())
+	}, NodeTimeout(patience))
+})

@@ -1,0 +1,71 @@
+package webhooks
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	logf "sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// runner is the workload that runs the template of the written one, with the policies that guard it.
+type runner struct {
+	key    workload.Key
+	guards []policy.Policy
+}
+
+// runnerOf returns nil for a workload that runs its own template. A failed read leaves the verdict about that workload as it is.
+func (g *guard) runnerOf(ctx context.Context, request admission.Request) *runner {
+	written, err := g.stored(request)
+	var found *workload.Workload
+	if err == nil {
+		found, err = g.scopes.Workloads.Runner(ctx, written)
+	}
+	if err != nil {
+		logf.FromContext(ctx).V(1).Info("judging a restart without knowing who runs the template", "error", err.Error())
+	}
+	if found == nil {
+		return nil
+	}
+	policies, _ := g.scopes.Policies(ctx, request.Namespace) // The guard has just read them without an error.
+	return &runner{key: found.Key, guards: policy.Guards(policies, found.Described(), found.Described(), g.clock.Now())}
+}
+
+// judgeLent judges a foreign stamp on a workload that KICK never restarts. A wish for it would do nothing, so none is made.
+func judgeLent(w write) verdict {
+	deciding, guarded := policy.Strictest(w.runner.guards)
+	decision := verdict{effect: warn, rule: ruleTemplateOnly}
+	if guarded && deciding.Guard != v1alpha1.GuardOff {
+		decision = judgeForeign(w, deciding)
+	}
+	if decision.effect == redirect {
+		decision.effect = deny
+	}
+	decision.runner = w.runner.key
+	return decision
+}
+
+// short names a workload as kubectl does.
+func short(key workload.Key) string { return strings.ToLower(string(key.Kind)) + "/" + key.Name }
+
+// missedRunners warns of workloads that a policy selects in vain, because no policy manages the one that runs their template.
+func missedRunners(judged policy.Policy, others []policy.Policy, workloads []*workload.Workload) []string {
+	all := append(slices.Clone(others), judged)
+	var missed []string
+	for _, w := range workloads {
+		lender, has := w.Lender()
+		if !has || policy.ScopeOf(all, w.Described()).Managed() {
+			continue
+		}
+		if slices.ContainsFunc(workloads, func(l *workload.Workload) bool { return l.Key == lender && judged.Reaches(l.Described(), all) }) {
+			missed = append(missed, fmt.Sprintf("%s (for %s)", short(w.Key), short(lender)))
+		}
+	}
+	return missed
+}
