@@ -109,7 +109,7 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 		own:    g.account != "" && request.UserInfo.Username == g.account,
 		exempt: g.exempt.cover(request.UserInfo),
 
-		promoted: promotes(old, updated),
+		promoted:  promotes(old, updated),
 		momentary: momentary(updated.stamp(in), g.clock.Now()),
 	}
 	if in == restartAt { // No revision carries it.

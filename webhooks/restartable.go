@@ -21,9 +21,9 @@ import (
 type restartable struct {
 	Kind     string `json:"kind"`
 	Metadata struct {
-		Labels      labels.Set        `json:"labels"`
-		Annotations map[string]string `json:"annotations"`
-		Owners []metav1.OwnerReference `json:"ownerReferences"`
+		Labels      labels.Set              `json:"labels"`
+		Annotations map[string]string       `json:"annotations"`
+		Owners      []metav1.OwnerReference `json:"ownerReferences"`
 	} `json:"metadata"`
 	Spec struct {
 		RestartAt *string `json:"restartAt"`

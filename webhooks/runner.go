@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
@@ -54,16 +55,21 @@ func judgeLent(w write) verdict {
 // short names a workload as kubectl does.
 func short(key workload.Key) string { return strings.ToLower(string(key.Kind)) + "/" + key.Name }
 
-// missedRunners warns of workloads that a policy selects in vain, because no policy manages the one that runs their template.
-func missedRunners(judged policy.Policy, others []policy.Policy, workloads []*workload.Workload) []string {
-	all := append(slices.Clone(others), judged)
+// missedRunners names the workloads of a namespace that no policy manages, although the judged one selects the template that they run.
+func missedRunners(ctx context.Context, scopes *facts.Scopes, judged policy.Policy, workloads []*workload.Workload) []string {
+	byKey := make(map[workload.Key]*workload.Workload, len(workloads))
+	for _, w := range workloads {
+		byKey[w.Key] = w
+	}
 	var missed []string
 	for _, w := range workloads {
 		lender, has := w.Lender()
-		if !has || policy.ScopeOf(all, w.Described()).Managed() {
+		if !has || byKey[lender] == nil || !judged.SelectsWorkload(byKey[lender].Described()) || judged.SelectsWorkload(w.Described()) {
 			continue
 		}
-		if slices.ContainsFunc(workloads, func(l *workload.Workload) bool { return l.Key == lender && judged.Reaches(l.Described(), all) }) {
+		others, err := scopes.Policies(ctx, lender.Namespace)
+		others = slices.DeleteFunc(others, func(other policy.Policy) bool { return other.Name == judged.Name })
+		if err == nil && !policy.ScopeOf(others, w.Described()).Managed() {
 			missed = append(missed, fmt.Sprintf("%s (for %s)", short(w.Key), short(lender)))
 		}
 	}

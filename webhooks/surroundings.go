@@ -8,8 +8,10 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/selection"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // Advice returns the warnings for a valid policy. A failed read costs some warnings and never refuses the policy.
@@ -23,30 +25,42 @@ func Advice(ctx context.Context, scopes *facts.Scopes, clock Clock, judged v1alp
 	if err == nil && len(namespaces) == 0 {
 		return append(SpecAdvice(judged.Terms(), parsed, around.now), selection.NoNamespace.Message)
 	}
+	listing := *scopes
+	listing.Workloads = withRolloutsOf(ctx, scopes.Workloads, judged)
+	var missed []string
 	for i := 0; i < len(namespaces) && err == nil; i++ {
-		err = around.add(ctx, scopes, namespaces[i], parsed)
+		var workloads []*workload.Workload
+		workloads, err = around.add(ctx, &listing, namespaces[i], parsed)
+		missed = append(missed, missedRunners(ctx, scopes, parsed, workloads)...)
 	}
 	if around.listed = err == nil; err != nil {
 		logf.FromContext(ctx).Error(err, "admitting a policy without checking it against its namespaces")
 	}
-	return advise(judged, parsed, around)
+	warnings := advise(judged, parsed, around)
+	if len(missed) > 0 {
+		warnings = append(warnings, "spec.discovery.workloadSelector: KICK never restarts a workload that only lends its template, "+
+			"and no policy manages the one that runs it; select "+words.Some(missed))
+	}
+	return warnings
 }
 
-// add adds the workloads of a namespace. A cluster policy is meant to overlap with others, so it gets no warning of them.
-func (s *surroundings) add(ctx context.Context, scopes *facts.Scopes, namespace string, judged policy.Policy) error {
+// add adds the workloads of a namespace, and returns them. A cluster policy is meant to overlap with others, so it gets no warning of them.
+func (s *surroundings) add(
+	ctx context.Context, scopes *facts.Scopes, namespace string, judged policy.Policy,
+) ([]*workload.Workload, error) {
 	if !judged.Cluster {
 		policies, err := scopes.Policies(ctx, namespace)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		s.policies = slices.DeleteFunc(policies, func(other policy.Policy) bool { return other.Name == judged.Name })
 	}
 	if judged.OnlyRestrains {
-		return nil
+		return nil, nil
 	}
 	workloads, err := scopes.Workloads.InNamespace(ctx, namespace)
 	for _, w := range workloads {
 		s.workloads = append(s.workloads, neighbour{Candidate: w.Candidate(), described: w.Described()})
 	}
-	return err
+	return workloads, err
 }
