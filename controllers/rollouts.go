@@ -9,12 +9,14 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/rollouts"
+	"github.com/kick-dev/kick/internal/core/feature"
 )
 
 // connectRollouts has the controllers follow Argo Rollouts as they follow the built-in kinds.
 func (c *Controllers) connectRollouts(cache *rollouts.Cache) {
 	feed := &queue.Feed{Replay: cache.Replay}
-	cache.Changed, cache.Lent, cache.Turned = feed.Tell, c.restarts.Wake, func(context.Context) {}
+	cache.Changed, cache.Lent = feed.Tell, c.restarts.Wake
+	cache.Turned = c.policies.Show(feature.ArgoRollouts, cache.Availability)
 	cache.Wanted = func(ctx context.Context) (bool, error) {
 		stored, err := c.policies.Scopes.Stored(ctx, "")
 		return slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool {

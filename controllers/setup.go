@@ -32,6 +32,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/feature"
 	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/report"
 )
@@ -153,6 +154,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	}
 	mounts.Wanted, mounts.Changed = c.followsCSI, c.wakeMounting
 	c.connectRollouts(argoRollouts)
+	mounts.Turned = c.policies.Show(feature.SecretsStoreCSI, mounts.Availability)
 	budgets.Changed = c.restarts.WakeUnder
 	owners.Wanted = c.policies.WantedProviders
 	owners.Changed = func(_ context.Context, keys []workload.Key) { c.restarts.Wake(keys...) }

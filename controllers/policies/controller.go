@@ -37,9 +37,8 @@ type Controller struct {
 	Tools  Tools
 	Events *report.Events
 	Now    func() time.Time
-	// Features has to be set before the controller starts.
-	Features []Watched
 
+	features []watched
 	// sampled is when the counts of each policy were taken.
 	sampled map[types.NamespacedName]time.Time
 }

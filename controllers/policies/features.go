@@ -15,14 +15,20 @@ import (
 	"github.com/kick-dev/kick/internal/core/feature"
 )
 
-// Watched is the cache of a feature's kinds.
-type Watched struct {
+// watched is the cache of a feature's kinds.
+type watched struct {
 	*feature.Feature
-	Availability func(context.Context) optional.Availability
+	availability func(context.Context) optional.Availability
 }
 
-// WakeAsking queues every policy that asks for a feature.
-func (r *Controller) WakeAsking(ctx context.Context, f *feature.Feature) {
+// Show has the policies that ask for a feature show its availability. It has to be called before the controller starts. The caller
+// calls the result whenever the availability has changed.
+func (r *Controller) Show(f *feature.Feature, availability func(context.Context) optional.Availability) (turned func(context.Context)) {
+	r.features = append(r.features, watched{f, availability})
+	return func(ctx context.Context) { r.wakeAsking(ctx, f) }
+}
+
+func (r *Controller) wakeAsking(ctx context.Context, f *feature.Feature) {
 	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "find the policies that ask for a feature", "feature", f.Switch)
@@ -37,7 +43,7 @@ func (r *Controller) WakeAsking(ctx context.Context, f *feature.Feature) {
 // showFeatures says whether KICK can do what the policy asks of other projects. A lack also goes into the reason of Ready, where
 // kubectl get shows it. The policy stays Ready, because it manages its other kinds and sources.
 func (r *Controller) showFeatures(ctx context.Context, status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy) {
-	asked := slices.DeleteFunc(slices.Clone(r.Features), func(w Watched) bool { return !w.Asked(&present.Terms().Discovery) })
+	asked := slices.DeleteFunc(slices.Clone(r.features), func(w watched) bool { return !w.Asked(&present.Terms().Discovery) })
 	if len(asked) == 0 {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionIntegrationsAvailable)
 		return
@@ -50,11 +56,11 @@ func (r *Controller) showFeatures(ctx context.Context, status *v1alpha1.KickPoli
 	}
 }
 
-func integrationsAvailable(ctx context.Context, asked []Watched) metav1.Condition {
+func integrationsAvailable(ctx context.Context, asked []watched) metav1.Condition {
 	condition := metav1.Condition{Type: v1alpha1.ConditionIntegrationsAvailable, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAvailable}
 	messages := make([]string, len(asked))
 	for i, w := range asked {
-		switch now := w.Availability(ctx); now.State {
+		switch now := w.availability(ctx); now.State {
 		case optional.Readable:
 			messages[i] = "KICK follows " + w.Name
 		case optional.Absent:

@@ -13,8 +13,8 @@ import (
 )
 
 func TestOneLackingIntegrationMakesTheConditionFalse(t *testing.T) {
-	in := func(f *feature.Feature, state optional.State) Watched {
-		return Watched{f, func(context.Context) optional.Availability { return optional.Availability{State: state} }}
+	in := func(f *feature.Feature, state optional.State) watched {
+		return watched{f, func(context.Context) optional.Availability { return optional.Availability{State: state} }}
 	}
 	for _, tc := range []struct {
 		rollouts, csi optional.State
@@ -27,7 +27,7 @@ func TestOneLackingIntegrationMakesTheConditionFalse(t *testing.T) {
 		{optional.Absent, optional.Readable, metav1.ConditionFalse, v1alpha1.ReasonNotInstalled, "install Argo Rollouts"},
 		{optional.Pending, optional.Forbidden, metav1.ConditionFalse, v1alpha1.ReasonRightsMissing, "secretsStoreCSI.enabled"},
 	} {
-		got := integrationsAvailable(t.Context(), []Watched{in(feature.ArgoRollouts, tc.rollouts), in(feature.SecretsStoreCSI, tc.csi)})
+		got := integrationsAvailable(t.Context(), []watched{in(feature.ArgoRollouts, tc.rollouts), in(feature.SecretsStoreCSI, tc.csi)})
 		if got.Status != tc.status || got.Reason != tc.reason || !strings.Contains(got.Message, tc.says) {
 			t.Errorf("%+v: got %+v", tc, got)
 		}

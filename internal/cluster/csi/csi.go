@@ -33,6 +33,8 @@ type Cache struct {
 	Wanted func(context.Context) (bool, error)
 	// Changed is called when Pods of a class have to be judged again. Empty names stand for all namespaces and classes.
 	Changed func(ctx context.Context, namespace, class string)
+	// Turned is called when the Availability has changed.
+	Turned func(context.Context)
 
 	watch *optional.Watch
 }
@@ -47,7 +49,10 @@ func NewCache(watcher *optional.Watcher, namespaces []string, now func() time.Ti
 			return new(statusOf(before, object, now()))
 		},
 		Wanted: func(ctx context.Context) (bool, error) { return c.Wanted(ctx) },
-		Turned: func(ctx context.Context) { c.Changed(ctx, "", "") },
+		Turned: func(ctx context.Context) {
+			c.Changed(ctx, "", "")
+			c.Turned(ctx)
+		},
 	})
 	return c
 }
@@ -60,6 +65,9 @@ func (c *Cache) changed(ctx context.Context, before, after any) {
 		c.Changed(ctx, next.Namespace, next.Class)
 	}
 }
+
+// Availability says whether the statuses can be read. It waits for the first list.
+func (c *Cache) Availability(ctx context.Context) optional.Availability { return c.watch.Settle(ctx) }
 
 // In returns the statuses of a namespace.
 func (c *Cache) In(ctx context.Context, namespace string) (csi.Report, error) {
