@@ -153,8 +153,8 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		return err
 	}
 	mounts.Wanted, mounts.Changed = c.followsCSI, c.wakeMounting
-	c.connectRollouts(argoRollouts)
 	mounts.Turned = c.policies.Show(feature.SecretsStoreCSI, mounts.Availability)
+	c.connectRollouts(argoRollouts)
 	budgets.Changed = c.restarts.WakeUnder
 	owners.Wanted = c.policies.WantedProviders
 	owners.Changed = func(_ context.Context, keys []workload.Key) { c.restarts.Wake(keys...) }

@@ -106,6 +106,9 @@ func (v *kickRequestValidator) validateTarget(ctx context.Context, judged *v1alp
 	if !workload.Known(target.Kind) {
 		return field.ErrorList{field.NotSupported(targetPath.Child("kind"), target.Kind, workload.Kinds())}, nil
 	}
+	if version := target.Kind.GroupVersion().String(); target.APIVersion != version {
+		return field.ErrorList{field.NotSupported(targetPath.Child("apiVersion"), target.APIVersion, []string{version})}, nil
+	}
 	found, err := v.workloads.Read(ctx, key)
 	if err != nil {
 		return nil, err

@@ -94,6 +94,7 @@ func TestRequestsFitTheirWorkloadAndClaimNothingFalse(t *testing.T) {
 		"of a workload that is gone":      {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Name, r.Name = "db", "deployment-db" }), nil, []string{"spec.targetRef.name"}},
 		"of an earlier workload":          {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.UID = "u-0" }), nil, []string{"spec.targetRef.uid"}},
 		"of a kind that is no workload":   {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.Kind, r.Name = "Job", "job-web" }), nil, []string{"spec.targetRef.kind"}},
+		"of a kind in another API":        {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.TargetRef.APIVersion = "argoproj.io/v1alpha1" }), nil, []string{"spec.targetRef.apiVersion"}},
 		"in another's name":               {nil, asked(func(r *v1alpha1.KickRequest) { r.Spec.Manual.RequestedBy = "bob" }), nil, []string{"spec.manual.requestedBy"}},
 		"of last year":                    {nil, asked(long), nil, []string{"spec.manual.requestedAt"}},
 		"with an override":                {nil, asked(override), nil, []string{"spec.manual.override"}},
