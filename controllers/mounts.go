@@ -9,7 +9,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/csi"
-	"github.com/kick-dev/kick/internal/core/deps"
 )
 
 // followsCSI reports whether some policy follows the Secrets Store CSI driver.
@@ -27,7 +26,7 @@ func (c *Controllers) wakeMounting(ctx context.Context, namespace, class string)
 		ctrl.LoggerFrom(ctx).Error(err, "find the workloads that mount a SecretProviderClass", "namespace", namespace, "class", class)
 	}
 	for _, w := range workloads {
-		if slices.ContainsFunc(csi.Classes(w.PodSpecs()...), func(mounted deps.Reference) bool { return class == "" || mounted.Name == class }) {
+		if classes := csi.Classes(w.PodSpecs()...); class == "" && len(classes) > 0 || csi.Among(classes, class) {
 			c.restarts.Wake(w.Key)
 		}
 	}

@@ -186,7 +186,9 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 	c := &Controllers{Ledger: store, Flusher: ledger.NewFlusher(store, cluster.Clock)}
 	c.restarts = restarts.New(restarts.Config{
 		Client: cluster.Client, Ledger: store, Clock: options.Clock, MaxConcurrent: options.MaxConcurrentRestarts, Workers: options.Workers,
-		Gatherer: &facts.Gatherer{Scopes: scopes, Owners: cluster.Owners, Mounts: cluster.Mounts, Now: now, Local: cluster.Clock, Since: now()},
+		Gatherer: &facts.Gatherer{
+			Scopes: scopes, Owners: cluster.Owners, Mounts: cluster.Mounts, Now: now, Local: cluster.Clock, Since: now(),
+		},
 		Settings: request.Settings{
 			TTL: options.RequestTTL, HistoryTTL: options.HistoryTTL, OverrideUnchecked: options.OverrideUnchecked,
 		},

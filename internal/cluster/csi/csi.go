@@ -139,7 +139,8 @@ func writtenAt(object *unstructured.Unstructured, now time.Time) (at time.Time) 
 		var owned struct {
 			Status *struct{} `json:"f:status"`
 		}
-		if entry.Time != nil && entry.FieldsV1 != nil && json.Unmarshal(entry.FieldsV1.GetRawBytes(), &owned) == nil && owned.Status != nil {
+		read := entry.FieldsV1 != nil && json.Unmarshal(entry.FieldsV1.GetRawBytes(), &owned) == nil
+		if read && entry.Time != nil && owned.Status != nil {
 			at = instant.Latest(at, entry.Time.Time)
 		}
 	}

@@ -85,7 +85,8 @@ func (g *Gathering) observeSynced(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if record := g.Scopes.Records.Get(key); metadata != nil && observation.Synced(metadata.Labels) && record != nil && record.Regressed() {
+		record := g.Scopes.Records.Get(key)
+		if metadata != nil && observation.Synced(metadata.Labels) && record != nil && record.Regressed() {
 			if g.Facts.Regressed == nil {
 				g.Facts.Regressed = map[deps.Source]bool{}
 			}
@@ -103,7 +104,7 @@ func (g *Gathering) sharedClass(ctx context.Context, own csi.Finding, around *ne
 	}
 	for _, w := range workloads {
 		consumer := Consumer{Workload: w, Scope: policy.ScopeOf(around.policies, w.Described())}
-		mounts := slices.ContainsFunc(followed(w, consumer.Scope), func(class deps.Reference) bool { return class.Source == own.Class.Source })
+		mounts := csi.Among(followed(w, consumer.Scope), own.Class.Name)
 		if !mounts || w.Object().GetDeletionTimestamp() != nil || consumer.Scope.Canaries() == 0 && !w.Canary() {
 			continue
 		}

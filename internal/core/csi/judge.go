@@ -106,7 +106,7 @@ func (f Finding) Mark(pods []freshness.Pod, specs []corev1.Pod) []freshness.Pod 
 	pods = slices.Clone(pods)
 	for i := range pods {
 		pod := &pods[i]
-		pod.Fetches = slices.DeleteFunc(slices.Clone(pod.Fetches), func(fetch deps.Reference) bool { return fetch.Source == f.Class.Source })
+		pod.Fetches = slices.DeleteFunc(slices.Clone(pod.Fetches), func(r deps.Reference) bool { return r.Source == f.Class.Source })
 		if concerned[pod.Name] {
 			pod.Fetches = append(pod.Fetches, f.Class)
 		}

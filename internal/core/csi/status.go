@@ -56,9 +56,12 @@ type Report struct {
 
 // Rotated reports whether the files of some Pod may have changed, for one of the classes.
 func (r Report) Rotated(classes []deps.Reference) bool {
-	return slices.ContainsFunc(r.Statuses, func(status Status) bool {
-		return !status.RotatedAt.IsZero() && slices.ContainsFunc(classes, func(class deps.Reference) bool { return class.Name == status.Class })
-	})
+	return slices.ContainsFunc(r.Statuses, func(status Status) bool { return !status.RotatedAt.IsZero() && Among(classes, status.Class) })
+}
+
+// Among reports whether a class is one of the classes.
+func Among(classes []deps.Reference, name string) bool {
+	return slices.ContainsFunc(classes, func(class deps.Reference) bool { return class.Name == name })
 }
 
 // Source names a class as the cause of a restart.
