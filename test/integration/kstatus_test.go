@@ -40,9 +40,15 @@ var requestStates = map[state]status.Status{
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget}: status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary}:   status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanaryFailed}:     status.FailedStatus,
-	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMissingSource}:    status.FailedStatus,
-	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonScheduleInvalid}:  status.FailedStatus,
-	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonNeverOpens}:       status.FailedStatus,
+
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonVersionsKeepChanging}: status.FailedStatus,
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime}:             status.FailedStatus,
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked}:      status.FailedStatus,
+	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly}:       status.CurrentStatus,
+
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMissingSource}:   status.FailedStatus,
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonScheduleInvalid}: status.FailedStatus,
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonNeverOpens}:      status.FailedStatus,
 
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConfigurationError}: status.FailedStatus,
 
