@@ -186,6 +186,9 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 		return ctrl.Result{}, p.remove(ctx, present)
 	case step.Stamp != "":
 		return p.stamp(ctx, step)
+	case step.TakeBack:
+		p.slots.release(key)
+		return ctrl.Result{}, p.workloads.TakeBack(ctx, p.gathering.Workload)
 	}
 	// The slot is passed on only after the end of the restart is stored. The requests then never show more restarts than permitted.
 	p.slots.settle(key, step.Claim, &step.Status)

@@ -58,7 +58,7 @@ func (c *Cache) watch(budgets policyclient.PodDisruptionBudgetInterface) *watche
 	store, informer := cache.NewInformerWithOptions(cache.InformerOptions{
 		ObjectType: &policyv1.PodDisruptionBudget{}, Transform: slim,
 		Indexers: cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc},
-		Handler:  cache.ResourceEventHandlerFuncs{UpdateFunc: func(before, _ any) { c.left(before) }, DeleteFunc: c.left},
+		Handler:  cache.ResourceEventHandlerFuncs{UpdateFunc: c.updated, DeleteFunc: c.deleted},
 		ListerWatcher: &cache.ListWatch{
 			ListWithContextFunc: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 				list, err := budgets.List(ctx, options)
@@ -84,12 +84,20 @@ func (w *watched) answered(err error) error {
 	return err
 }
 
-// left reports a state that a budget has left.
-func (c *Cache) left(object any) {
+// updated reports a state that a budget has left, if that state had no room.
+func (c *Cache) updated(before, _ any) {
+	object := before.(*policyv1.PodDisruptionBudget)
+	if budget := disruption.Of(object); budget.Short() || budget.Tight() {
+		c.Changed(object.Namespace, budget)
+	}
+}
+
+// deleted reports every budget. One with room still holds an Argo Rollout back if a second budget selects the same Pods.
+func (c *Cache) deleted(object any) {
 	if gone, ok := object.(cache.DeletedFinalStateUnknown); ok {
 		object = gone.Obj
 	}
-	if before, ok := object.(*policyv1.PodDisruptionBudget); ok && disruption.Of(before).Short() {
+	if before, ok := object.(*policyv1.PodDisruptionBudget); ok {
 		c.Changed(before.Namespace, disruption.Of(before))
 	}
 }

@@ -3,11 +3,14 @@ package facts
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/disruption"
 )
 
 // AskRunner looks for a workload that runs the template of a managed one.
@@ -44,6 +47,7 @@ func (g *Gathering) supplyEvicted(ctx context.Context) error {
 	if err != nil && !apierrors.IsForbidden(err) {
 		return err
 	}
+	slices.SortFunc(evicted.Eviction.Budgets, func(a, b disruption.Budget) int { return strings.Compare(a.Name, b.Name) })
 	evidence.Rollout, evidence.Revision, evidence.RevisionRead, g.Facts.Eviction = evicted.State, evicted.Revision, true, &evicted.Eviction
 	return nil
 }

@@ -116,6 +116,12 @@ func (c *Client) stampRollout(ctx context.Context, judged *Workload, value strin
 	return ErrMoved
 }
 
+// TakeBack removes the stamp from exactly this version of an Argo Rollout. That stops its restart, and rolls nothing.
+func (c *Client) TakeBack(ctx context.Context, judged *Workload) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"resourceVersion":%q},"spec":{"restartAt":null}}`, judged.UID(), judged.Version())
+	return c.patch(ctx, judged, client.RawPatch(types.MergePatchType, patch), "")
+}
+
 // Evicted is what the Pods of an Argo Rollout show.
 type Evicted struct {
 	State    rollout.State

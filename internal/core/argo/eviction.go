@@ -30,31 +30,39 @@ func (e *Eviction) Blocked() string {
 	case slices.Contains(e.Rollout.Status.Conditions, Condition{Type: "InvalidSpec", Status: metav1.ConditionTrue}):
 		return "the controller of Argo Rollouts restarts nothing while the Rollout has the condition InvalidSpec; correct its spec"
 	case e.Rollout.Observed() < e.Rollout.Generation:
-		return unobserved
+		return cmp.Or(e.Stalled(), unobserved)
 	default:
-		return cmp.Or(e.byBudgets(), e.byUnreadyPods())
+		return cmp.Or(e.Stalled(), e.byTightBudget(), e.byUnreadyPods())
 	}
 }
 
-// byBudgets looks for budgets that make the API server refuse an eviction for good.
-func (e *Eviction) byBudgets() string {
+// Stalled names budgets that select the same Pod. The API server fails such an eviction, and the controller then gives up its whole
+// pass over the Rollout.
+func (e *Eviction) Stalled() string {
+	if e == nil {
+		return ""
+	}
 	for _, pod := range staying(e.Pods) {
 		var names []string
-		var tight string
 		for _, budget := range e.Budgets {
-			if !budget.Selector.Matches(labels.Set(pod.Labels)) {
-				continue
-			}
-			if names = append(names, budget.Name); budget.Tight() {
-				tight = budget.Name
+			if budget.Selector.Matches(labels.Set(pod.Labels)) {
+				names = append(names, budget.Name)
 			}
 		}
-		switch slices.Sort(names); {
-		case len(names) > 1:
+		if slices.Sort(names); len(names) > 1 {
 			return fmt.Sprintf("the PodDisruptionBudgets %s select the same Pod, so its eviction would fail and stall the controller of "+
 				"Argo Rollouts, even for an abort; keep one budget", words.Some(names))
-		case tight != "":
-			return fmt.Sprintf("the PodDisruptionBudget %s permits no eviction even with all Pods ready; loosen it or add a replica", tight)
+		}
+	}
+	return ""
+}
+
+// byTightBudget names a budget for which the controller would wait without end.
+func (e *Eviction) byTightBudget() string {
+	for _, budget := range e.Budgets {
+		selected := func(pod *corev1.Pod) bool { return budget.Selector.Matches(labels.Set(pod.Labels)) }
+		if budget.Tight() && slices.ContainsFunc(staying(e.Pods), selected) {
+			return fmt.Sprintf("the PodDisruptionBudget %s permits no eviction even with all Pods ready; loosen it or add a replica", budget.Name)
 		}
 	}
 	return ""

@@ -55,6 +55,8 @@ const (
 	PausedMidway
 	// AwaitingReplacement: the stamp is on the template, and somebody else has to delete the Pods.
 	AwaitingReplacement
+	// Stalling: the evictions for KICK's stamp fail, and keep the controller of Argo Rollouts from all other work.
+	Stalling
 	// Stuck: KICK's own rollout makes no progress, and no newer change could cure it.
 	Stuck
 	// StampRemoved: somebody has removed the stamp, and the pause before the next attempt runs.
@@ -147,6 +149,8 @@ func open(s *subject) Assessment {
 	switch {
 	case s.Rollout.Unlisted:
 		return s.needs(NeedPods)
+	case s.Stamp == OnTemplate && s.Rollout.Progress.Remaining > 0 && s.facts.Eviction.Stalled() != "":
+		return s.issued().is(Stalling)
 	case s.followsOwnStamp():
 		return ownRollout(s.begun())
 	case s.WithdrawnBy != "" && len(s.Open) == 0 && s.lastFailed():

@@ -19,6 +19,8 @@ const (
 	ByAge Proof = "Age"
 	// ByRevision: the revision that all Pods have is no older than the change.
 	ByRevision Proof = "Revision"
+	// ByEviction: no Pod is older than the restartAt of its Argo Rollout, which is no older than the change.
+	ByEviction Proof = "Eviction"
 	// ByPods: each Pod has a Ground.
 	ByPods Proof = "Pods"
 	// ByTrust: the policies take the change as carried, because KICK met the workload or the source after it.
@@ -62,7 +64,9 @@ func explain(source deps.Source, at time.Time, evidence Evidence) Line {
 	case !at.After(evidence.NoneOlder):
 		line.Proof, line.Bound = ByAge, evidence.NoneOlder
 	case evidence.Rollout.Complete && evidence.allOfRevision() && evidence.hasRevised(source, at):
-		line.Proof, line.Bound = ByRevision, evidence.Revision.CreatedAt
+		if line.Proof, line.Bound = ByRevision, evidence.Revision.CreatedAt; evidence.Revision.ByEviction {
+			line.Proof = ByEviction
+		}
 	default:
 		change := evidence.change(source, at)
 		line.Readings = readings(evidence.Pods, change)

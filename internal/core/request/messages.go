@@ -15,9 +15,8 @@ import (
 
 // Messages about a stamp that is gone. Each has a place for the likely remover.
 const (
-	stampRemoved = "the annotation " + v1alpha1.RestartedAtAnnotation + " was removed from the Pod template; %s; " +
-		"it is written again if Pods are still stale"
-	stampKeptAway = "the annotation " + v1alpha1.RestartedAtAnnotation + " was removed from the Pod template %d times; %s"
+	stampRemoved  = "%s; %s; it is written again if Pods are still stale"
+	stampKeptAway = "%s %d times; %s"
 	rolledBack    = "the restart was rolled back before it was complete, and some Pods run without the change; the next change restarts " +
 		"the workload, and so does kubectl kick restart; %s"
 )
@@ -30,9 +29,23 @@ const anyToolsRemedy = "if a tool did that, stop it from replacing the workload 
 const ownersRemedy = "%s owns the workload, and its operator may reset the Pod template; restart through that owner and leave the " +
 	"workload out of the policy, or set discovery.generatedSources: Ignore if the operator reloads its own sources"
 
+// restartAtRemedy is for an Argo Rollout.
+const restartAtRemedy = "if a tool did that, drop spec.restartAt from the manifest, and stop the tool from replacing the Rollout"
+
+// removal says what is gone.
+func removal(facts *assess.Facts) string {
+	if facts.Evidence.Rollout.Evicts {
+		return "KICK's value was removed from spec.restartAt"
+	}
+	return "the annotation " + v1alpha1.RestartedAtAnnotation + " was removed from the Pod template"
+}
+
 // whyGone names the likely remover of the stamp, with the cause and the remedy as far as the manifest shows them.
 func whyGone(facts *assess.Facts, stamp string) string {
 	remedy := cmp.Or(facts.Hazard.String(), anyToolsRemedy)
+	if facts.Evidence.Rollout.Evicts {
+		remedy = restartAtRemedy
+	}
 	if facts.Owner != "" {
 		remedy = fmt.Sprintf(ownersRemedy, facts.Owner)
 	}

@@ -36,6 +36,8 @@ type Step struct {
 	Status v1alpha1.KickRequestStatus
 	// Stamp is to be written to the Pod template once Status is stored; empty for no action.
 	Stamp string
+	// TakeBack is true if KICK's stamp is to be removed from an Argo Rollout once Status is stored.
+	TakeBack bool
 	// Delete is true if the request has outlived its time.
 	Delete bool
 	// RecheckAt is when to decide again if nothing happens before; zero for no need.
@@ -125,10 +127,13 @@ func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
 			"the restart is on the Pod template of a paused Deployment; it goes on when the Deployment is resumed")
 	case assess.AwaitingReplacement:
 		return d.awaitReplacement()
+	case assess.Stalling:
+		return d.takeBack()
 	case assess.Stuck:
 		return d.giveUp()
 	case assess.StampRemoved:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, fmt.Sprintf(stampRemoved, whyGone(d.facts, d.Restart.Stamp)))
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping,
+			fmt.Sprintf(stampRemoved, removal(d.facts), whyGone(d.facts, d.Restart.Stamp)))
 	case assess.RolledBack:
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolledBack, fmt.Sprintf(rolledBack, whyGone(d.facts, d.Restart.Stamp)))
 	}
@@ -219,6 +224,13 @@ func (d decision) awaitReplacement() Step {
 		message = "Pods are being replaced by hand: " + d.Rollout.Message
 	}
 	return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
+}
+
+// takeBack stops a restart that stalls the controller of Argo Rollouts. The gate holds the next one for the same reason.
+func (d decision) takeBack() Step {
+	step := d.wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked, "KICK takes its restart back: "+d.facts.Eviction.Stalled())
+	step.TakeBack = true
+	return step
 }
 
 func (d decision) giveUp() Step {

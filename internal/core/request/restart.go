@@ -113,7 +113,7 @@ func (r restart) stamp(canary string) Step {
 	}
 	if due.Attempts > assess.MaxAttempts {
 		return r.end(v1alpha1.PhaseFailed, v1alpha1.ReasonStampRemoved,
-			fmt.Sprintf(stampKeptAway, due.Attempts, whyGone(r.facts, r.Restart.Stamp)))
+			fmt.Sprintf(stampKeptAway, removal(r.facts), due.Attempts, whyGone(r.facts, r.Restart.Stamp)))
 	}
 	if r.Stage.Delayed() {
 		due.WaitedFor = r.before.Ready().Reason

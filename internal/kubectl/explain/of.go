@@ -189,6 +189,8 @@ func proofText(line freshness.Line) string {
 		return "carried: KICK issued the present restartedAt for the state up to " + stamp(line.Bound)
 	case freshness.ByRevision:
 		return "carried: the revision that all Pods have is no older; it was made at " + stamp(line.Bound)
+	case freshness.ByEviction:
+		return "carried: no Pod is older than spec.restartAt, which is " + stamp(line.Bound)
 	case freshness.ByTrust:
 		return "taken as carried: the policies have adoption: Trust, and KICK met the workload or the source later"
 	case freshness.ByPods:

@@ -1,0 +1,116 @@
+package request_test
+
+import (
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/argo"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/freshness"
+)
+
+// evicting makes the workload a Rollout with this restartAt, and with a ready Pod from each of the seconds.
+func (w *world) evicting(restartAt string, seconds ...float64) *argo.Eviction {
+	replicas := int32(len(seconds))
+	e := &argo.Eviction{Rollout: &argo.Rollout{Spec: argo.Spec{Replicas: &replicas, RestartAt: restartAt}}}
+	e.Rollout.ReplicaSets = []appsv1.ReplicaSet{{
+		Spec: appsv1.ReplicaSetSpec{Replicas: &replicas}, Status: appsv1.ReplicaSetStatus{AvailableReplicas: replicas},
+	}}
+	w.pods = nil
+	for _, second := range seconds {
+		w.pods = append(w.pods, freshness.Pod{CreatedAt: at(second), ArrivedAt: at(second)})
+		e.Pods = append(e.Pods, corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(at(second))},
+			Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
+		})
+	}
+	state := e.Rollout.StateWith(e.Pods, w.now)
+	w.facts.Stamp, w.facts.Eviction, w.facts.Evidence.Rollout, w.revision = restartAt, e, state, *e.Rollout.Revision(state)
+	return e
+}
+
+func TestARolloutIsRestartedOnceAndJudgedByItsPods(t *testing.T) {
+	w := newWorld(t)
+	w.now, w.facts.Changes[db] = at(70), at(60.5)
+	w.evicting("", 1, 60, 65)
+	stamp := w.decide().Stamp
+	if stamp != "2026-08-06T12:01:01Z" {
+		t.Fatalf("the stamp is %q, want the second after the change", stamp)
+	}
+	w.evicting(stamp, 71, 60, 65)
+	w.decide()
+	w.evicting(stamp, 71, 72, 65)
+	w.decide()
+	w.expect("Executing/Stamping", "Executing/RollingOut", "Succeeded/Succeeded")
+}
+
+func TestAForeignRestartOfARolloutIsFollowed(t *testing.T) {
+	w := newWorld(t)
+	w.now, w.stragglers.MovedAt = at(70), at(69)
+	w.evicting("2026-08-06T12:01:05Z", 1, 69)
+	w.decide()
+	w.evicting("2026-08-06T12:01:05Z", 70, 69)
+	w.decide()
+	w.expect("WaitingForRollout/RolloutInProgress", "NoLongerRequired/AlreadyFresh")
+}
+
+func TestAScheduledRestartProvesNothing(t *testing.T) {
+	w := newWorld(t)
+	w.evicting("2026-08-06T18:00:00Z", 1, 1)
+	if step := w.decide(); step.Stamp != "2026-08-06T12:01:01Z" || !strings.Contains(w.status.Ready().Message, "scheduled for") {
+		t.Errorf("got the stamp %q with %q", step.Stamp, w.status.Ready().Message)
+	}
+}
+
+func TestDowntimeNeedsAPolicyThatAcceptsIt(t *testing.T) {
+	w := newWorld(t)
+	w.evicting("", 1)
+	w.decide()
+	w.manage(false, v1alpha1.Restart{Downtime: v1alpha1.DowntimeAccept})
+	w.decide()
+	w.expect("WaitingForGate/Downtime", "Executing/Stamping")
+}
+
+func TestARestartThatStallsTheControllerIsTakenBack(t *testing.T) {
+	w := newWorld(t)
+	two := []disruption.Budget{{Name: "one", Selector: labels.Everything()}, {Name: "two", Selector: labels.Everything()}}
+	w.evicting("", 1, 1)
+	stamp := w.decide().Stamp
+	w.evicting(stamp, 1, 1).Budgets = two
+	if !w.decide().TakeBack || !w.decide().TakeBack {
+		t.Fatal("the stamp has to be taken back, also after a crash")
+	}
+	w.pass(600)
+	w.evicting("", 1, 1).Budgets = two
+	if step := w.decide(); step.TakeBack || step.Stamp != "" || w.reason() != v1alpha1.ReasonEvictionBlocked {
+		t.Fatalf("got %+v", step)
+	}
+	w.evicting("", 1, 1)
+	if again := w.decide().Stamp; again <= stamp {
+		t.Errorf("the stamp %q follows %q", again, stamp)
+	}
+}
+
+func TestALentTemplateIsNeitherStampedNorCalledFresh(t *testing.T) {
+	w := newWorld(t)
+	w.facts.Runner = assess.Runner{ID: canary.ID{Kind: v1alpha1.ArgoRollout, Name: "shop"}}
+	w.decide()
+	w.pass(10)
+	w.facts.Changes[db] = at(65)
+	if w.decide(); !strings.Contains(w.status.Ready().Message, "the Rollout shop") || !w.status.LatestObservedDependencyChange.Time.Equal(at(65)) {
+		t.Errorf("got %+v", w.status)
+	}
+	w.facts.Runner = assess.Runner{Unseen: true}
+	w.decide()
+	w.facts.Runner = assess.Runner{}
+	w.decide()
+	w.expect("NoLongerRequired/TemplateOnly", "NoLongerRequired/TemplateOnly", "NoLongerRequired/TemplateOnly", "Executing/Stamping")
+}
