@@ -84,6 +84,7 @@ linters:
           - net/url$
           - path$
           - regexp$
+          - regexp/syntax$
           - slices$
           - sort$
           - strconv$

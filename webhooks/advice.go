@@ -109,7 +109,8 @@ func atSelection(a advised) []string {
 		return []string{found.Message}
 	}
 	if len(a.selected) == 0 {
-		return []string{a.parsed.Narrowing(slices.ContainsFunc(a.workloads, func(n neighbour) bool { return a.parsed.Covers(n.described) }))}
+		covered := slices.ContainsFunc(a.workloads, func(n neighbour) bool { return a.parsed.Covers(n.described) })
+		return []string{a.parsed.Narrowing(covered)}
 	}
 	return nil
 }

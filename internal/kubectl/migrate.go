@@ -157,7 +157,7 @@ func (m migrationReader) namespaceLabels(ctx context.Context) (map[string]labels
 	return found, nil
 }
 
-// unmanaged are the kinds of workloads that Reloader restarts and a policy does not select by default, with the place of their Pod templates.
+// unmanaged are the kinds of workloads that Reloader restarts and no policy selects by default, with the place of their templates.
 var unmanaged = []struct {
 	schema.GroupVersionKind
 	template []string

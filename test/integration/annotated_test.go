@@ -87,7 +87,9 @@ var _ = Describe("Sources that annotations name", func() {
 		adopted(ctx, namespace, plain)
 
 		By("leaving the volume in the Pod alone, as an injector does")
-		change(ctx, w, func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.Volumes, app(&s.Spec.Template).VolumeMounts = nil, nil })
+		change(ctx, w, func(s *appsv1.StatefulSet) {
+			s.Spec.Template.Spec.Volumes, app(&s.Spec.Template).VolumeMounts = nil, nil
+		})
 		Expect(shows(ctx, "explain", kubectlName(w), "-n", namespace)).To(And(
 			MatchRegexp(`ConfigMap/mesh .* no .*kick.dev/extra-sources: configmap/mesh`),
 			MatchRegexp(`ConfigMap/kube-root-ca.crt .* no .*kick.dev/extra-sources: configmap/kube-root-ca.crt`)))

@@ -141,7 +141,8 @@ func MeantAsDeclaration(key string) bool {
 	if !prefixed {
 		return prefix == "extra-sources"
 	}
-	return (prefix == "kick" || strings.HasPrefix(prefix, "kick.")) && (strings.Contains(name, "extra") || strings.Contains(name, "sources"))
+	ours := prefix == "kick" || strings.HasPrefix(prefix, "kick.")
+	return ours && (strings.Contains(name, "extra") || strings.Contains(name, "sources"))
 }
 
 // Quoted repeats a part of an annotation in a message.

@@ -76,7 +76,7 @@ func Unhonoured(tool v1alpha1.Tool, w Annotated, csi bool) []string {
 	}
 	said := usual.Misread(w)
 	if period, pauses := w.Own[usual.PausePeriod]; pauses {
-		said = append(said, fmt.Sprintf("%s: not honoured; to collect changes for %s, set restart.quietPeriod and restart.maxQuiet in a policy",
+		said = append(said, fmt.Sprintf("%s: not honoured; set restart.quietPeriod and restart.maxQuiet of a policy to %s",
 			usual.PausePeriod, deps.Quoted(period)))
 	}
 	for _, name := range []string{usual.ClassAuto, usual.ClassReload} {

@@ -19,7 +19,7 @@ const mostSteps = 2000
 // Pattern is an entry of a list of sources.
 type Pattern struct {
 	Text string
-	// spelled is true if the text is a valid name. open is true if other names may match. Reloader reads the dot of a name as any character.
+	// spelled is true if the text is a valid name. open is true if other names may match. To Reloader, a dot is any character.
 	spelled, open bool
 	expression    *regexp.Regexp
 }

@@ -37,8 +37,9 @@ const (
 	// lastReloaded begins the mark that Reloader leaves on a Pod template.
 	lastReloaded = domain + "/last-reloaded-from"
 
-	// MatchAnnotation and IgnoreAnnotation count on sources, with the value "true".
-	MatchAnnotation  = domain + "/match"
+	// MatchAnnotation, with the value "true", marks a source for the workloads that search.
+	MatchAnnotation = domain + "/match"
+	// IgnoreAnnotation, with the value "true", hides a source from Reloader.
 	IgnoreAnnotation = domain + "/ignore"
 )
 

@@ -20,7 +20,8 @@ func Declaring(pods []Pod, references []deps.Reference) []Pod {
 		}
 		for _, reference := range references {
 			if reference.Origin != deps.Template {
-				pod.Fetches = append(pod.Fetches, deps.Reference{Source: reference.Source, Origin: reference.Origin, Whole: true, Readers: readers})
+				fetch := deps.Reference{Source: reference.Source, Origin: reference.Origin, Whole: true, Readers: readers}
+				pod.Fetches = append(pod.Fetches, fetch)
 			}
 		}
 	}

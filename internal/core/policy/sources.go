@@ -144,7 +144,8 @@ func Misread(policies []Policy, workload Workload) []string {
 	for _, tool := range []v1alpha1.Tool{v1alpha1.Reloader, v1alpha1.Wave} {
 		honoring := Scope{Policies: policies}.Where(func(p Policy) bool { return slices.Contains(p.honor, tool) && p.Covers(workload) })
 		if honoring.Managed() {
-			said = append(said, foreign.Unhonoured(tool, workload.Annotated(), honoring.any(func(p Policy) bool { return p.FollowsCSI }))...)
+			csi := honoring.any(func(p Policy) bool { return p.FollowsCSI })
+			said = append(said, foreign.Unhonoured(tool, workload.Annotated(), csi)...)
 		}
 	}
 	return said

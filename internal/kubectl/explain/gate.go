@@ -40,8 +40,6 @@ func linksOf(in Input, explanation request.Explanation) []Link {
 // whyOpen says why a link allows a restart.
 func whyOpen(name gate.Name, in Input, asked gate.Input) string {
 	switch name {
-	case gate.LinkSuspend:
-		return "a policy that is not suspended selects the workload"
 	case gate.LinkDryRun:
 		if asked.Scope.DryRun() {
 			return "a dry run, and nothing to restart"
@@ -74,11 +72,15 @@ func whyOpen(name gate.Name, in Input, asked gate.Input) string {
 		return budgetsAllow(asked)
 	case gate.LinkCanary:
 		return canariesAllow(in, asked)
-	case gate.LinkConcurrency:
-		return "no limit is reached"
 	default:
-		return ""
+		return plainlyOpen[name]
 	}
+}
+
+// plainlyOpen has the reasons that do not depend on the facts.
+var plainlyOpen = map[gate.Name]string{
+	gate.LinkSuspend:     "a policy that is not suspended selects the workload",
+	gate.LinkConcurrency: "no limit is reached",
 }
 
 // waited says why a timed link allows a restart: its time has passed, or there is nothing to wait for.

@@ -82,7 +82,7 @@ func Of(in Input) Report {
 	r.Verdict = verdictOf(in, explanation.Review)
 	r.FirstSight = explanation.OnFirstSights()
 	for _, source := range slices.Concat(explanation.Unfollowed, explanation.Standard) {
-		detail := fmt.Sprintf("only the Pods name it; to follow it, annotate the workload with %s: %s", deps.ExtraSources, declaring(in, source))
+		detail := "only the Pods name it; to follow it, annotate the workload with " + deps.ExtraSources + ": " + declaring(in, source)
 		r.Sources = append(r.Sources, Source{Name: source.String(), Standing: NotCovered, Detail: detail})
 	}
 	r.Gate = linksOf(in, explanation)

@@ -77,7 +77,8 @@ func (h *honoring) readFlags() {
 		h.reloaders = append(h.reloaders, *r)
 		_, sourcesSaid := labelSelector(r.sources)
 		_, namespacesSaid := labelSelector(r.namespaces)
-		unfollowed(r.AutoReloadAll, "also restarts workloads without annotations (--auto-reload-all). Run migrate without --honor for those.")
+		unfollowed(r.AutoReloadAll, "also restarts workloads without annotations (--auto-reload-all). "+
+			"Run migrate without --honor for those.")
 		unfollowed(r.Names != foreign.Usual(), "reads annotations under other names. KICK honours only the usual ones.")
 		unfollowed(r.ReloadOnDelete, "also restarts workloads when a source is deleted (--reload-on-delete). KICK does not.")
 		unfollowed(len(r.IgnoredSources) > 0, "ignores a kind of source (--resources-to-ignore). KICK follows both kinds; "+
@@ -144,7 +145,9 @@ func annotatedRollout(w Workload) bool {
 }
 
 func asksForClass(w Workload) bool {
-	return slices.ContainsFunc(w.Consumes, func(s deps.Source) bool { return s.Kind == SecretProviderClass && usualTriggers(w).Fires(s, false) })
+	return slices.ContainsFunc(w.Consumes, func(s deps.Source) bool {
+		return s.Kind == SecretProviderClass && usualTriggers(w).Fires(s, false)
+	})
 }
 
 // reaches reports whether the policy applies in a namespace. Labels that may not be seen count as matching.
@@ -188,7 +191,7 @@ func (h *honoring) differences(here place, w Workload, selected bool) (said []st
 	case !h.reaches(here):
 		return []string{restarter + " restarts it, but the policy keeps to the namespaces of Reloader; add a KickPolicy here"}
 	default:
-		said = []string{restarter + " restarts it without an annotation that KICK honours; annotate it " + foreign.Usual().Auto + `: "true"`}
+		said = []string{restarter + " restarts it without an annotation that KICK honours; add " + foreign.Usual().Auto + `: "true"`}
 	}
 	if h.reaches(here) {
 		said = append(said, policy.Misread([]policy.Policy{h.parsed}, w.described())...)

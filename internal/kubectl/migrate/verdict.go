@@ -110,8 +110,8 @@ func (p place) judgeReloader(w Workload, r *Reloader) verdict {
 func (r *Reloader) hasPaused(w Workload) bool { return w.Paused && has(w.Annotations, r.PausedAt) }
 
 func pausedByReloader(w Workload) string {
-	return fmt.Sprintf("Reloader has paused it, and KICK restarts no paused Deployment: before Reloader goes, wait until it is resumed, or "+
-		"run kubectl rollout resume %s -n %s", w, w.Namespace)
+	return fmt.Sprintf("Reloader has paused it, and KICK restarts no paused Deployment: before Reloader goes, wait until it is resumed, "+
+		"or run kubectl rollout resume %s -n %s", w, w.Namespace)
 }
 
 // leftAlone says what to do for a workload of a kind that the policies do not select.
