@@ -196,6 +196,9 @@ func unmanagedWorkload(object *unstructured.Unstructured, path []string) (migrat
 		// Report a Job under its CronJob, whose name people know.
 		found.Kind, found.Name = owner.Kind, owner.Name
 	}
+	if kind, _, _ := unstructured.NestedString(object.Object, "spec", "workloadRef", "kind"); kind == string(v1alpha1.Deployment) {
+		found.Lender, _, _ = unstructured.NestedString(object.Object, "spec", "workloadRef", "name")
+	}
 	var parsed corev1.PodTemplateSpec
 	template, _, err := unstructured.NestedMap(object.Object, path...)
 	if err == nil {

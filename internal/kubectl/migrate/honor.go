@@ -34,6 +34,7 @@ func Honoring(c Cluster) Migration {
 	if len(c.Reloaders) == 0 {
 		c.Reloaders = []Reloader{Assumed()}
 	}
+	c.Workloads = withLentTemplates(c.Workloads)
 	h := &honoring{Cluster: c}
 	h.readFlags()
 	h.discover()
@@ -126,7 +127,7 @@ func (h *honoring) discover() {
 	if slices.ContainsFunc(h.Workloads, func(w Workload) bool { return judgeWave(w).covered }) {
 		discovery.Honor = append(discovery.Honor, v1alpha1.Wave)
 	}
-	if len(h.reloaders) > 0 && slices.ContainsFunc(h.Workloads, annotatedRollout) {
+	if slices.ContainsFunc(h.Workloads, h.annotatedRollout) {
 		discovery.Kinds = append(slices.Clone(policy.KindsOf(discovery)), v1alpha1.ArgoRollout)
 		h.note("Rollouts also need KICK's chart value argoRollouts.enabled.")
 	}
@@ -140,8 +141,9 @@ func usualTriggers(w Workload) foreign.Triggers {
 	return foreign.TriggersOf(v1alpha1.Reloader, w.annotated())
 }
 
-func annotatedRollout(w Workload) bool {
-	return w.Kind == string(v1alpha1.ArgoRollout) && usualTriggers(w).Asked()
+func (h *honoring) annotatedRollout(w Workload) bool {
+	asked := func(tool v1alpha1.Tool) bool { return foreign.TriggersOf(tool, w.annotated()).Asked() }
+	return w.Kind == string(v1alpha1.ArgoRollout) && slices.ContainsFunc(h.spec.Discovery.Honor, asked)
 }
 
 func asksForClass(w Workload) bool {
@@ -163,6 +165,12 @@ func (h *honoring) planOf(here place, all []Workload) Plan {
 	var covers []string
 	for _, w := range all {
 		selected := h.reaches(here) && h.parsed.SelectsWorkload(w.described())
+		if i := slices.IndexFunc(all, w.lendsTo); selected && i >= 0 {
+			if !h.parsed.SelectsWorkload(all[i].described()) {
+				said.add(w.String(), fmt.Sprintf("%s runs its template, so KICK does not restart it; annotate the Rollout", all[i]))
+			}
+			continue
+		}
 		if selected {
 			covers = append(covers, w.String())
 		}

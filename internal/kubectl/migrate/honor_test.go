@@ -15,6 +15,9 @@ func TestTheOutputOfAMigrationThatHonours(t *testing.T) {
 	in := func(namespace string) func(*migrate.Workload) {
 		return func(w *migrate.Workload) { w.Namespace = namespace }
 	}
+	borrowing := func(lender string) func(*migrate.Workload) {
+		return func(w *migrate.Workload) { w.Lender = lender }
+	}
 	web, class := workload("Deployment", "web", set{auto: "true"}), deps.Source{Kind: migrate.SecretProviderClass, Name: "vault"}
 	for name, c := range map[string]migrate.Cluster{
 		"honor-plain":         {Whole: true, Workloads: []migrate.Workload{web, workload("Deployment", "api", set{secret: "licence,tls-.*"})}},
@@ -35,6 +38,10 @@ func TestTheOutputOfAMigrationThatHonours(t *testing.T) {
 				workload("Deployment", "ignored", set{auto: "true"}, in("bank")), workload("Deployment", "waved", set{wave: "true"}, in("bank")),
 			},
 		},
+		"honor-lent": {Workloads: []migrate.Workload{
+			web, workload("Rollout", "front", nil, borrowing("web")),
+			workload("Deployment", "api", nil, onTemplate(set{auto: "true"})), workload("Rollout", "back", nil, borrowing("api")),
+		}},
 		"honor-webhook": {Whole: true, Reloaders: []migrate.Reloader{published(t, `{"webhookUrl": "x"}`)}, Workloads: []migrate.Workload{web}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -49,6 +49,8 @@ type Workload struct {
 	Consumes []deps.Source
 	// Paused is true for a Deployment whose template is not rolled out.
 	Paused bool
+	// Lender names the Deployment whose template a Rollout runs by its workloadRef.
+	Lender string
 }
 
 // WorkloadOf takes the fields from a workload that was read from the API server.
