@@ -57,7 +57,7 @@ var _ = Describe("A Flagger Canary", func() {
 		Eventually(func() int64 { refresh(ctx, policy); return policy.Generation - policy.Status.ObservedGeneration }).
 			WithContext(ctx).Should(BeZero())
 		rewrite(ctx, secret(namespace, "db-primary", ""), "2")
-		blocked(ctx, v1alpha1.ReasonSuspended, primary)
+		blocked(ctx, v1alpha1.ReasonPolicySuspended, primary)
 		nextSecond()
 		change(ctx, primary, func(d *appsv1.Deployment) {
 			d.Spec.Template.Annotations = map[string]string{"flagger-id": "second", v1alpha1.RestartedAtAnnotation: "from a manifest"}
