@@ -37,9 +37,9 @@ const (
 	// lastReloaded begins the mark that Reloader leaves on a Pod template.
 	lastReloaded = domain + "/last-reloaded-from"
 
-	// MatchAnnotation, with the value "true", marks a source for the workloads that search.
+	// MatchAnnotation marks a source for the workloads that search, if its value is "true".
 	MatchAnnotation = domain + "/match"
-	// IgnoreAnnotation, with the value "true", hides a source from Reloader.
+	// IgnoreAnnotation hides a source from Reloader, if its value is "true".
 	IgnoreAnnotation = domain + "/ignore"
 )
 
