@@ -38,8 +38,8 @@ func (r *redirector) Handle(ctx context.Context, written admission.Request) admi
 			return admission.Errored(http.StatusInternalServerError, err)
 		}
 		if len(response.Warnings) == 0 { // A repeated value has been told that nothing restarts.
-			response = response.WithWarnings(
-				fmt.Sprintf("KICK restarts this %s. Follow it with: %s", r.when(ctx, written, decision), command("wait", writtenTo(written))))
+			response = response.WithWarnings(fmt.Sprintf("KICK restarts this %s. Follow it with: %s",
+				r.when(ctx, written, decision), command("wait", writtenTo(written))))
 		}
 		return audited(response, decision)
 	})

@@ -50,7 +50,8 @@ type heldRollouts struct {
 
 // In implements workload.Rollouts.
 func (h heldRollouts) In(_ context.Context, namespace string) ([]*workload.Rollout, error) {
-	return slices.DeleteFunc(slices.Clone(h.held), func(r *workload.Rollout) bool { return namespace != "" && r.Namespace != namespace }), h.err
+	elsewhere := func(r *workload.Rollout) bool { return namespace != "" && r.Namespace != namespace }
+	return slices.DeleteFunc(slices.Clone(h.held), elsewhere), h.err
 }
 
 // withoutRollouts returns a client that lists only the built-in kinds.

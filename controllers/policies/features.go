@@ -57,7 +57,9 @@ func (r *Controller) showFeatures(ctx context.Context, status *v1alpha1.KickPoli
 }
 
 func integrationsAvailable(ctx context.Context, asked []watched) metav1.Condition {
-	condition := metav1.Condition{Type: v1alpha1.ConditionIntegrationsAvailable, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAvailable}
+	condition := metav1.Condition{
+		Type: v1alpha1.ConditionIntegrationsAvailable, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAvailable,
+	}
 	messages := make([]string, len(asked))
 	for i, w := range asked {
 		switch now := w.availability(ctx); now.State {

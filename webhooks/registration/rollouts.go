@@ -37,7 +37,8 @@ const (
 // compared compares two values of restartAt in whole seconds, since the Rollout's controller rewrites the text in UTC and without a
 // fraction. The CRD only admits dates. Equal texts are not parsed, so a stored date that CEL cannot read blocks no other write.
 func compared(operator string) string {
-	return fmt.Sprintf("%[1]s != %[3]s && int(timestamp(%[1]s.value())) %[2]s int(timestamp(%[3]s.value()))", instant, operator, formerInstant)
+	return fmt.Sprintf("%[1]s != %[3]s && int(timestamp(%[1]s.value())) %[2]s int(timestamp(%[3]s.value()))",
+		instant, operator, formerInstant)
 }
 
 func instantWritten() string {
