@@ -102,6 +102,7 @@ linters:
           - k8s.io/apimachinery/pkg/api/meta
           - k8s.io/apimachinery/pkg/apis/meta/v1
           - k8s.io/apimachinery/pkg/labels
+          - k8s.io/apimachinery/pkg/runtime/schema
           - k8s.io/apimachinery/pkg/types
           - k8s.io/apimachinery/pkg/util/duration
           - k8s.io/apimachinery/pkg/util/intstr

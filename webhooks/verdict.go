@@ -111,6 +111,14 @@ func judge(w write) verdict {
 		return verdict{rule: ruleExempt}
 	case !guarded || deciding.Guard == v1alpha1.GuardOff:
 		return verdict{rule: ruleNotGuarded, policy: deciding}
+	default:
+		return judgeGuarded(w, deciding)
+	}
+}
+
+// judgeGuarded applies the rules to a new stamp on a workload whose guard is on.
+func judgeGuarded(w write, deciding policy.Policy) verdict {
+	switch {
 	case w.earlier:
 		return verdict{rule: ruleEarlier, policy: deciding}
 	case w.promoted:

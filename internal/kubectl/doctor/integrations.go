@@ -28,8 +28,12 @@ func checkIntegrations(ctx context.Context, e *examination) {
 			return !f.Asked(&p.Terms().Discovery) || !e.watches(p.GetNamespace())
 		})
 		served, err := e.serves(f.Resource)
-		if len(asking) > 0 {
-			checkFeature(ctx, e, f, asking, served, err)
+		switch {
+		case len(asking) == 0:
+		case err != nil:
+			e.failed(err, "the kinds of "+f.Name)
+		default:
+			checkFeature(ctx, e, f, asking, served)
 		}
 		if served && f == feature.ArgoRollouts {
 			checkRolloutsSeen(ctx, e)
@@ -47,15 +51,13 @@ func (e *examination) serves(resource schema.GroupVersionResource) (bool, error)
 	return err == nil && slices.ContainsFunc(list.APIResources, func(r metav1.APIResource) bool { return r.Name == resource.Resource }), err
 }
 
-func checkFeature(ctx context.Context, e *examination, f *feature.Feature, asking []v1alpha1.Policy, served bool, err error) {
+func checkFeature(ctx context.Context, e *examination, f *feature.Feature, asking []v1alpha1.Policy, served bool) {
 	names := make([]string, len(asking))
 	for i := range asking {
 		names[i] = nameOf(asking[i])
 	}
 	askedBy := f.Name + ", asked for by " + words.Some(names)
 	switch {
-	case err != nil:
-		e.failed(err, askedBy)
 	case !served:
 		e.found(Problem, f.HowToInstall(), "%s: the API server does not serve %s", askedBy, f.Resource.GroupResource())
 	case e.grants(ctx, f.Rules, askedBy, f.HowToGrant()):
