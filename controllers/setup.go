@@ -147,7 +147,8 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	argoRollouts := rollouts.NewCache(optionalKinds, options.WatchNamespaces)
 	c, err := New(Cluster{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, Departures: departures,
-		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{}, Mounts: mounts, Rollouts: argoRollouts,
+		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{},
+		Mounts: mounts, Rollouts: argoRollouts,
 	}, options)
 	if err != nil {
 		return err

@@ -140,7 +140,8 @@ func (s restarter) askAll(ctx context.Context, installed *installation.Manager, 
 				restarts = append(restarts, asked{request: written, scope: scope})
 			}
 		case len(chosen.named) > 0:
-			failures = errors.Join(failures, fmt.Errorf("%s, so KICK does not restart it; `%s` does", notManaged(target.Key), nativeRestart(target)))
+			failures = errors.Join(failures,
+				fmt.Errorf("%s, so KICK does not restart it; `%s` does", notManaged(target.Key), nativeRestart(target)))
 		default:
 			s.say("%s: skipped, because no policy selects it", name)
 		}

@@ -37,6 +37,8 @@ func (w *workload) sync() {
 		w.syncStatefulSet(present)
 	case v1alpha1.DaemonSet:
 		w.syncDaemonSet(present)
+	case v1alpha1.ArgoRollout:
+		panic("the model has no Argo Rollouts")
 	}
 	w.writeStatus(present)
 }

@@ -40,7 +40,7 @@ func (r *Rollout) DeepCopyObject() runtime.Object {
 
 // DeepCopyObject implements runtime.Object.
 func (l *RolloutList) DeepCopyObject() runtime.Object {
-	copied := &RolloutList{TypeMeta: l.TypeMeta, ListMeta: *l.ListMeta.DeepCopy(), Items: slices.Clone(l.Items)}
+	copied := &RolloutList{TypeMeta: l.TypeMeta, ListMeta: *l.DeepCopy(), Items: slices.Clone(l.Items)}
 	for i := range copied.Items {
 		copied.Items[i].Rollout = *copied.Items[i].Clone()
 	}

@@ -62,7 +62,8 @@ func (e *Eviction) byTightBudget() string {
 	for _, budget := range e.Budgets {
 		selected := func(pod *corev1.Pod) bool { return budget.Selector.Matches(labels.Set(pod.Labels)) }
 		if budget.Tight() && slices.ContainsFunc(staying(e.Pods), selected) {
-			return fmt.Sprintf("the PodDisruptionBudget %s permits no eviction even with all Pods ready; loosen it or add a replica", budget.Name)
+			return fmt.Sprintf("the PodDisruptionBudget %s permits no eviction even with all Pods ready; loosen it or add a replica",
+				budget.Name)
 		}
 	}
 	return ""

@@ -54,7 +54,7 @@ func (c *Consumer) peer(change freshness.Changes, self bool, q Question) Peer {
 	switch try := c.tryOf(change); {
 	case try != nil:
 		peer.State, peer.TriedAt = c.outcomeOf(try, q), try.at
-	case c.Rollout.Replicas == 0, !self && c.Request != nil && stored.TemplateOnly(&c.Request.Status):
+	case c.Rollout.Replicas == 0, !self && c.lends():
 	case !self && c.triesUnrecorded(change, q):
 		peer.State, peer.TriedAt = Trying, stored.TimeOf(c.Stamp)
 	case self && !c.Rollout.OnDelete:
@@ -76,6 +76,9 @@ func (c *Consumer) triesUnrecorded(change freshness.Changes, q Question) bool {
 	return q.Scope.ClusterAsksForCanaries() && !c.Rollout.Complete && !c.Rollout.OnDelete &&
 		!at.Before(change.Latest()) && !at.After(q.Now)
 }
+
+// lends reports whether another workload runs the consumer's template, so that KICK never restarts it.
+func (c *Consumer) lends() bool { return c.Request != nil && stored.TemplateOnly(&c.Request.Status) }
 
 func (c *Consumer) stage() stored.Stage {
 	if c.Request == nil {

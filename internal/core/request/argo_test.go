@@ -85,7 +85,7 @@ func TestARestartThatStallsTheControllerIsTakenBack(t *testing.T) {
 	w.evicting("", 1, 1)
 	stamp := w.decide().Stamp
 	w.evicting(stamp, 1, 1).Budgets = two
-	if !w.decide().TakeBack || !w.decide().TakeBack {
+	if first, repeated := w.decide(), w.decide(); !first.TakeBack || !repeated.TakeBack {
 		t.Fatal("the stamp has to be taken back, also after a crash")
 	}
 	w.pass(600)

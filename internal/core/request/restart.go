@@ -149,7 +149,7 @@ func (r restart) retry() Step {
 	return Step{Status: status, Stamp: r.Restart.Stamp}
 }
 
-// newStamp is the present time, except for an Argo Rollout. It differs from the stamp on the template, since an equal value would roll nothing.
+// newStamp is the present time, except for an Argo Rollout. It differs from the present stamp, which would roll nothing.
 func (r restart) newStamp() string {
 	if r.Rollout.Evicts {
 		return argo.NextStamp(r.Changes.Latest(), r.now, r.facts.Stamp, ptr.Deref(r.Restart, v1alpha1.Rollout{}).Stamp)
