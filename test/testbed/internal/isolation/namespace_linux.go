@@ -15,6 +15,9 @@ import (
 // innerName is the name under which the executable runs again inside the namespace.
 const innerName = "testbed-isolated"
 
+// notStarted is the exit code if the command could not be run, as in a shell.
+const notStarted = 126
+
 // Run runs a command in a new network namespace, as the same user, and waits for it. A user namespace gives the right to do so.
 // The main function has to call PlayRole first.
 func Run(ctx context.Context, command []string) error {
@@ -53,7 +56,7 @@ func PlayRole() {
 		return
 	}
 	fmt.Fprintln(os.Stderr, "testbed:", become(os.Args[1:]))
-	os.Exit(1)
+	os.Exit(notStarted)
 }
 
 // become returns only if it fails.
