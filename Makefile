@@ -166,7 +166,7 @@ test-side-by-side:
 	@$(MAKE) SIDE_BY_SIDE=1 --jobs=3 $(if $(filter output-sync,$(.FEATURES)),--output-sync) test-testbed test-versions test-faults
 
 .PHONY: test-all
-test-all: test test-long faults test-bench pictures newcomer fuzz soak-model soak test-node ## Run every test, which takes hours
+test-all: test test-long faults test-bench pictures newcomer fuzz soak-model soak test-node test-rollouts ## Run every test, which takes hours
 
 # The packages that start goroutines. The pure ones would only be several times slower with the race detector.
 CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report|webhooks
@@ -215,6 +215,14 @@ test-node: check-node bin/release bin/node-app ## Test a release under a real ku
 	bin/testbed build --real-node
 	go test $(WITH_CLUSTER) -count=1 ./test/testbed/internal/enclosure
 	$(GINKGO) --json-report=node.json ./test/node
+
+# The tests of test/rollouts share one control plane, and mostly wait. The kills have another.
+.PHONY: test-rollouts
+test-rollouts: build bin/manager-faults bin/testbed ## Test with the real controller of Argo Rollouts, on Linux (FOCUS=PartOfAName)
+	bin/testbed isolate -- true
+	bin/testbed build --argo-rollouts
+	KICK_TEST_ARGO=1 go test $(WITH_CLUSTER) -count=1 -timeout 30m -parallel 32 -exec '$(abspath bin/testbed) isolate --' \
+	  -run '^TestArgo.*($(FOCUS))' ./test/rollouts ./test/faults
 
 .PHONY: check-node
 check-node: bin/testbed ## Name what this machine lacks for a real node

@@ -5,6 +5,7 @@ package faults
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -191,31 +192,12 @@ func (c consumer) settled(ctx context.Context, phases ...v1alpha1.Phase) error {
 	return c.ended(ctx, phases...)
 }
 
-// ended reports why the request has not ended, if so: it is in one of the given phases and covers the change that the
-// ledger holds, the rollout is complete, and after a restart the Pods have the stamp of the request.
+// ended reports why the request has not ended, if so: it has covered the change, the rollout is complete, and after a restart the
+// Pods have the stamp of the request.
 func (c consumer) ended(ctx context.Context, phases ...v1alpha1.Phase) error {
-	found, err := c.request(ctx)
+	found, err := c.covered(ctx, phases...)
 	if err != nil {
 		return err
-	}
-	reached := false
-	for _, phase := range phases {
-		reached = reached || found.Status.Phase == phase
-	}
-	if !reached || found.Status.CurrentRollout == nil {
-		return fmt.Errorf("request %s/%s is %q: %+v", c.namespace, found.Name, found.Status.Phase, found.Status.Conditions)
-	}
-	record, err := c.record(ctx)
-	if err != nil {
-		return err
-	}
-	covered := false
-	for _, cover := range found.Status.CurrentRollout.Covers {
-		covered = covered || cover.Kind == c.sourceKind && cover.Name == c.source && !cover.ChangedAt.Time.Before(record.ChangedAt.Time)
-	}
-	if !covered {
-		return fmt.Errorf("request %s/%s covers %v, the ledger has %s", c.namespace, found.Name, found.Status.CurrentRollout.Covers,
-			record.ChangedAt.Format(time.RFC3339Nano))
 	}
 	if err := c.complete(ctx); err != nil {
 		return err
@@ -224,6 +206,28 @@ func (c consumer) ended(ctx context.Context, phases ...v1alpha1.Phase) error {
 		return nil
 	}
 	return c.running(ctx, found.Status.CurrentRollout.Stamp)
+}
+
+// covered returns the request if it is in one of the given phases and covers the change that the ledger holds.
+func (c consumer) covered(ctx context.Context, phases ...v1alpha1.Phase) (*v1alpha1.KickRequest, error) {
+	found, err := c.request(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(phases, found.Status.Phase) || found.Status.CurrentRollout == nil {
+		return nil, fmt.Errorf("request %s/%s is %q: %+v", c.namespace, found.Name, found.Status.Phase, found.Status.Conditions)
+	}
+	record, err := c.record(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, cover := range found.Status.CurrentRollout.Covers {
+		if cover.Kind == c.sourceKind && cover.Name == c.source && !cover.ChangedAt.Time.Before(record.ChangedAt.Time) {
+			return found, nil
+		}
+	}
+	return nil, fmt.Errorf("request %s/%s covers %v, the ledger has %s", c.namespace, found.Name, found.Status.CurrentRollout.Covers,
+		record.ChangedAt.Format(time.RFC3339Nano))
 }
 
 // pods lists the Pods that are not being deleted.

@@ -66,7 +66,11 @@ func boot(ctx context.Context, dir string) error {
 	if err := os.MkdirAll(logs, 0o700); err != nil {
 		return err
 	}
-	binaries, err := testbed.Build(ctx, testbed.BuildOptions{Out: os.Stdout})
+	build := testbed.Build
+	if withArgo() {
+		build = testbed.BuildArgoRollouts
+	}
+	binaries, err := build(ctx, testbed.BuildOptions{Out: os.Stdout})
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,8 @@ type scenario struct {
 	alike bool
 	// killsAtWrites: the manager is killed after each of its writes, and no other fault is tried.
 	killsAtWrites bool
+	// restarts counts those of a workload. The default is the generation of a Deployment.
+	restarts func(ctx context.Context, namespace, name string) (int64, error)
 }
 
 // lanes is how many faults are tried at the same time, each in a namespace of its own, when they leave the manager alive.
@@ -64,6 +66,9 @@ type lane struct {
 
 func runMatrix(t *testing.T, of scenario) {
 	t.Helper()
+	if of.restarts == nil {
+		of.restarts = generationOf
+	}
 	m := &matrix{t: t, of: of, manager: alone(t, of.arguments...), results: map[cell]string{}}
 	m.enumerate()
 	began := time.Now()
@@ -278,7 +283,7 @@ func (l *lane) unchanged(now map[string]int64) error {
 func (m *matrix) versions(namespace string) (map[string]int64, error) {
 	versions := map[string]int64{}
 	for _, name := range m.of.workloads {
-		version, err := generationOf(m.t.Context(), namespace, name)
+		version, err := m.of.restarts(m.t.Context(), namespace, name)
 		if err != nil {
 			return nil, err
 		}
