@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/internal/argo"
 )
 
 // use makes a Pod template consume something.
@@ -190,6 +191,8 @@ func kindOf(workload client.Object) v1alpha1.WorkloadKind {
 		return v1alpha1.StatefulSet
 	case *appsv1.DaemonSet:
 		return v1alpha1.DaemonSet
+	case *argo.Rollout:
+		return v1alpha1.ArgoRollout
 	default:
 		return v1alpha1.Deployment
 	}
