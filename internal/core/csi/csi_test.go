@@ -57,6 +57,12 @@ func restartedAt(w csi.Workload, phase v1alpha1.Phase, stamped, covers int) csi.
 	return w
 }
 
+// waitingFor gives a workload a request that waits with the rotation of a second.
+func waitingFor(w csi.Workload, rotation int) csi.Workload {
+	w.Request = &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Causes: cause(rotation)}
+	return w
+}
+
 func cause(second int) []v1alpha1.SourceChange {
 	return []v1alpha1.SourceChange{{Kind: vault.Kind, Name: vault.Name, ChangedAt: metav1.NewMicroTime(at(second))}}
 }
@@ -113,6 +119,13 @@ func TestEachPodIsJudgedAgainstItsOwnStatus(t *testing.T) {
 		"a rotation that the ended request seems to cover": {
 			w:        restartedAt(of(pod("b", 70, 71)), v1alpha1.PhaseSucceeded, 65, 120),
 			statuses: []csi.Status{rotated("b", 3, 120)}, date: at(120).Add(time.Microsecond), lacking: []string{"b"},
+		},
+		"a Pod that has yet to rotate, after the stale one has gone": {
+			w: waitingFor(of(pod("b", 0, 1)), 60), statuses: []csi.Status{mounted("b", 1)}, date: at(60), lacking: []string{"b"},
+		},
+		"a Pod that has yet to rotate, after the container of the stale one has restarted": {
+			w:        waitingFor(of(pod("a", 0, 70), pod("b", 0, 1)), 60),
+			statuses: []csi.Status{rotated("a", 2, 60), mounted("b", 1)}, date: at(60), lacking: []string{"b"},
 		},
 		"an open request without statuses": {
 			w: restartedAt(of(pod("a", 0, 1)), v1alpha1.PhaseExecuting, 65, 60), date: at(60), lacking: []string{"a"}, doubt: "has no",

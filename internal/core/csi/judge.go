@@ -57,6 +57,7 @@ func Judge(class deps.Reference, w Workload, report Report) Finding {
 		}
 	}
 	var fresh []freshness.Pod
+	awaited := stored.Changes(request.Causes)[class.Source]
 	for i := range w.Pods {
 		m, mounts := mountOf(&w.Pods[i], class.Source, statuses[w.Pods[i].UID])
 		if !mounts || !m.LeavesBy.IsZero() { // A Pod that shuts down is judged by its age, since it may never rotate.
@@ -71,7 +72,7 @@ func Judge(class deps.Reference, w Workload, report Report) Finding {
 		case stale:
 			f.Stale, f.rotated = append(f.Stale, m.Name), append(f.rotated, m.status.Versions)
 			f.ChangedAt, f.arrivedAt = instant.Latest(f.ChangedAt, m.date(w, request)), instant.Earliest(f.arrivedAt, m.ArrivedAt)
-		case doubt == "" || stored.StageOf(request).Ended(): // In doubt, an open request goes by the age of the Pod.
+		case stored.StageOf(request).Ended(), doubt == "" && m.reached(awaited): // Otherwise an open request goes by the age of the Pod.
 			fresh = append(fresh, m.Pod)
 		}
 	}
@@ -93,8 +94,8 @@ func Doubts(findings []Finding) (doubts []string) {
 	return doubts
 }
 
-// Mark makes the class a source of each Pod, except for the Pods that are older than its change and still not stale. The rules of
-// freshness then find exactly the stale Pods. It returns a copy.
+// Mark makes the class a source of each Pod, except for the spared ones. The rules of freshness then find the stale Pods, and those that
+// the rotation of an open request has yet to reach. It returns a copy.
 func (f Finding) Mark(pods []freshness.Pod, specs []corev1.Pod) []freshness.Pod {
 	concerned := map[string]bool{}
 	for i := range specs {
@@ -160,6 +161,12 @@ func (m mount) judge(watched bool) (stale bool, doubt string) {
 		return false, "the Pods mount it twice, so only the request shows a rotation"
 	}
 	return stale, doubt
+}
+
+// reached reports whether the rotation of an instant has come to the Pod. The zero instant stands for no rotation. The Pod that showed
+// it first may be gone, while the others still have the old files.
+func (m mount) reached(rotation time.Time) bool {
+	return rotation.IsZero() || m.status != nil && !m.status.RotatedAt.Before(rotation)
 }
 
 // date dates the rotation of a stale Pod. The date lies after the second of the Pod's arrival, so neither the age of the Pod nor that
