@@ -179,6 +179,9 @@ func TestWhenNoPodWouldServe(t *testing.T) {
 		"a routed canary": {
 			`{"spec":{"strategy":{"canary":{"trafficRouting":{}}}},"status":{"currentPodHash":"b"}}`, []int32{4, 1}, "web-b has one Pod",
 		},
+		"a Service for the stable Pods": {
+			`{"spec":{"replicas":2,"strategy":{"canary":{"stableService":"web"}}},"status":{"currentPodHash":"b"}}`, []int32{1, 1}, "web-a has one Pod",
+		},
 		"one active Pod":  {`{"spec":{"replicas":1,"strategy":{"blueGreen":{}}}}`, []int32{1, 1}, "web-a has one Pod"},
 		"one preview Pod": {`{"spec":{"strategy":{"blueGreen":{}}},"status":{"currentPodHash":"b"}}`, []int32{4, 1}, ""},
 	} {

@@ -123,6 +123,8 @@ func (r *Rollout) serving() (groups []group) {
 		hashes = []string{cmp.Or(r.Status.BlueGreen.ActiveSelector, r.Status.StableRS)}
 	case strategy.Canary != nil && strategy.Canary.TrafficRouting != nil:
 		hashes = []string{r.Status.StableRS, r.Status.CurrentPodHash}
+	case strategy.Canary != nil && strategy.Canary.StableService != "":
+		hashes = []string{r.Status.StableRS}
 	}
 	for _, hash := range hashes {
 		if set := r.set(hash); set != nil && len(r.PodSpecs()) > 1 {

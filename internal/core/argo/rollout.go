@@ -63,6 +63,7 @@ type Reference struct {
 type Strategy struct {
 	MaxUnavailable *intstr.IntOrString `json:"maxUnavailable"`
 	TrafficRouting *struct{}           `json:"trafficRouting"`
+	StableService  string              `json:"stableService"`
 }
 
 // Status is a part of the status.
