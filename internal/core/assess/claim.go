@@ -53,7 +53,7 @@ type Exceptions struct {
 	Overdue []string
 	// Reborn are the sources of which a kubelet may serve the copy of an immutable predecessor.
 	Reborn []deps.Source
-	// Doubts say for which classes of the Secrets Store CSI driver a rotation could go unnoticed.
+	// Doubts say what could go unnoticed: a rotation by the Secrets Store CSI driver, or a Rollout that runs the template.
 	Doubts []string
 	// Unready are the Pods that are not ready, through no fault of the restart. None of them is old.
 	Unready []string

@@ -134,7 +134,7 @@ func replacedAt(s *subject) time.Time {
 func withLeftovers(a Assessment, changes freshness.Changes, ending Ending) Assessment {
 	s := a.subject
 	a.Ending, a.Except = ending, Exceptions{Reborn: s.facts.Reborn, SilentNodes: s.silentNodes, Unready: s.unready}
-	a.Except.Doubts = csi.Doubts(s.facts.Mounts)
+	a.Except.Doubts = append(csi.Doubts(s.facts.Mounts), runnerDoubts(s)...)
 	a.Except.Partition = s.Rollout.Partial && freshness.JudgePods(changes, s.evidence).Outcome != freshness.Fresh
 	lingering := freshness.Lingering(changes, s.evidence)
 	if len(lingering) == 0 {

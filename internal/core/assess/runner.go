@@ -38,6 +38,15 @@ func lent(s *subject) (Assessment, bool) {
 	}
 }
 
+// runnerDoubts qualifies the claim for a workload without Pods, which is what a lender usually is. The request that named its runner
+// may have expired.
+func runnerDoubts(s *subject) []string {
+	if !s.facts.Runner.Unseen || s.Rollout.Replicas > 0 {
+		return nil
+	}
+	return []string{"it has no replicas, and the right to list rollouts.argoproj.io is missing, so a Rollout may run its template unseen"}
+}
+
 // lending says who runs the template, and what follows from that.
 func (s *subject) lending() string {
 	const never = "; a stamp here would start a release, so KICK neither restarts this workload nor says what any Pod carries"

@@ -114,3 +114,15 @@ func TestALentTemplateIsNeitherStampedNorCalledFresh(t *testing.T) {
 	w.decide()
 	w.expect("NoLongerRequired/TemplateOnly", "NoLongerRequired/TemplateOnly", "NoLongerRequired/TemplateOnly", "Executing/Stamping")
 }
+
+func TestADeploymentWithoutPodsProvesNothingToThoseWhoMayNotSeeRollouts(t *testing.T) {
+	w := newWorld(t)
+	w.facts.Runner.Unseen, w.facts.Evidence.PodsRead, w.facts.Evidence.RevisionRead = true, true, true
+	for replicas, doubts := range map[int32]bool{0: true, 2: false} {
+		w.facts.Evidence.Rollout.Replicas = replicas
+		review := assess.Of(nil, &w.facts, settings.TTL, w.now).Review()
+		if review.Except.Any() != doubts || strings.Contains(review.Sentence(), "rollouts.argoproj.io") != doubts {
+			t.Errorf("%d replicas: got %q", replicas, review.Sentence())
+		}
+	}
+}
