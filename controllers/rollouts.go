@@ -17,8 +17,8 @@ func (c *Controllers) connectRollouts(cache *rollouts.Cache) {
 	feed := &queue.Feed{Replay: cache.Replay}
 	cache.Changed, cache.Lent = feed.Tell, c.restarts.Wake
 	cache.Turned = c.policies.Show(feature.ArgoRollouts, cache.Availability)
-	cache.Wanted = func(ctx context.Context) (bool, error) {
-		stored, err := c.policies.Scopes.Stored(ctx, "")
+	cache.Wanted = func(ctx context.Context, namespace string) (bool, error) {
+		stored, err := c.policies.Scopes.Stored(ctx, namespace)
 		return slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool {
 			return slices.Contains(p.Terms().Discovery.Kinds, v1alpha1.ArgoRollout)
 		}), err

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync/atomic"
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,8 +29,8 @@ const (
 
 // Cache implements workload.Rollouts. Its functions have to be set before the watcher starts.
 type Cache struct {
-	// Wanted reports whether a policy asks for the kind.
-	Wanted func(context.Context) (bool, error)
+	// Wanted reports whether a policy may ask for the kind in a namespace. The empty name stands for all namespaces.
+	Wanted func(ctx context.Context, namespace string) (bool, error)
 	// Changed is told of a Rollout whose ReplicaSets can be read, whenever it or one of them has changed.
 	Changed func(ctx context.Context, object client.Object, deleted bool)
 	// Lent is told of a Deployment that has got or lost its Rollout, and Turned of each change of the Availability.
@@ -39,8 +38,6 @@ type Cache struct {
 	Turned func(context.Context)
 
 	rollouts, sets *optional.Watch
-	// unwanted is the last answer of Wanted, turned round so that the lack of one counts as yes.
-	unwanted atomic.Bool
 }
 
 // NewCache adds the kinds to a watcher, for some namespaces; nil stands for all.
@@ -91,11 +88,7 @@ func ownerOf(object any) []string {
 	return nil
 }
 
-func (c *Cache) wanted(ctx context.Context) (bool, error) {
-	wanted, err := c.Wanted(ctx)
-	c.unwanted.Store(!wanted && err == nil)
-	return wanted, err
-}
+func (c *Cache) wanted(ctx context.Context) (bool, error) { return c.Wanted(ctx, metav1.NamespaceAll) }
 
 // Availability says whether KICK can manage Rollouts. It waits for the first lists.
 func (c *Cache) Availability(ctx context.Context) optional.Availability {
@@ -125,7 +118,7 @@ func (c *Cache) Get(ctx context.Context, key workload.Key) (*workload.Rollout, e
 // In implements workload.Rollouts. It has none for a cluster whose policies have never asked for the kind.
 func (c *Cache) In(ctx context.Context, namespace string) (rollouts []*workload.Rollout, err error) {
 	if c.sets.Availability().State != optional.Readable {
-		if wanted, err := c.stillWanted(ctx); !wanted {
+		if wanted, err := c.Wanted(ctx, namespace); !wanted {
 			return nil, err
 		}
 	}
@@ -137,14 +130,6 @@ func (c *Cache) In(ctx context.Context, namespace string) (rollouts []*workload.
 	}
 	slices.SortFunc(rollouts, func(a, b *workload.Rollout) int { return cmp.Compare(a.Name, b.Name) })
 	return rollouts, nil
-}
-
-// stillWanted spares most clusters a look at all policies. The watcher asks again as soon as a policy changes.
-func (c *Cache) stillWanted(ctx context.Context) (bool, error) {
-	if c.unwanted.Load() {
-		return false, nil
-	}
-	return c.wanted(ctx)
 }
 
 // Running implements workload.Rollouts.
