@@ -146,8 +146,8 @@ func newWaiter(ctx context.Context, s *session, key workload.Key) (*waiter, erro
 	if err != nil {
 		return nil, err
 	}
-	if runner, _ := s.Workloads().Runner(ctx, target); runner != nil && runner.Key.Kind == v1alpha1.ArgoRollout {
-		target, w.key = runner, runner.Key // Flagger's primary reads copies of the sources, so it cannot stand in like this.
+	if runner, _ := s.Workloads().StandIn(ctx, target); runner != nil { // The first check meets the same error.
+		target, w.key = runner, runner.Key
 	}
 	w.uid = target.UID()
 	present, err := s.Request(ctx, target)

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,6 +30,19 @@ func (c *Client) Runner(ctx context.Context, w *Workload) (*Workload, error) {
 	default:
 		return nil, nil
 	}
+}
+
+// StandIn returns the Argo Rollout that has all Pods of a Deployment's template, nil for none. A Deployment may keep Pods of its own, or
+// lend to several Rollouts. Flagger's primary reads copies of the sources, so it cannot stand in either.
+func (c *Client) StandIn(ctx context.Context, w *Workload) (*Workload, error) {
+	if state := w.Rollout(); w.Key.Kind != v1alpha1.Deployment || state.Replicas > 0 || !state.Complete {
+		return nil, nil
+	}
+	rollouts, err := c.rollouts().In(ctx, w.Key.Namespace)
+	if rollouts = slices.DeleteFunc(rollouts, func(r *Rollout) bool { return r.Lender() != w.Key.Name }); len(rollouts) != 1 {
+		return nil, err
+	}
+	return ofRollout(rollouts[0], err)
 }
 
 // Lender names the workload whose template this one runs. It reports false if there is none.
