@@ -25,6 +25,8 @@ func adoptionOf(s *subject) Adoption {
 		// A first sight counts if it shows a new source, or a source that the request knew before its record was lost.
 		debut, known := s.facts.Debuts[source], !covered[source].IsZero() || !awaited[source].IsZero()
 		unmet := !s.facts.FirstSights[source].IsZero() && (debut == nil || !debut.Source) && !known
+		// The write that marks a source for a search may bring new content too, and Reloader restarts for that.
+		unmet = unmet && !s.facts.Scope.Searches(source)
 		restarted := s.Stamp != Undecided && !at.After(covered[source])
 		if !restarted && (unmet || !at.After(adoption.At)) {
 			adoption.Trusted[source] = at

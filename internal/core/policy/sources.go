@@ -124,6 +124,13 @@ func (s Scope) Lists(source deps.Source) bool {
 	return s.any(func(p Policy) bool { return slices.ContainsFunc(p.asks, func(a ask) bool { return a.Names(source) }) })
 }
 
+// Searches reports whether a source counts for Reloader's search alone. KICK does not read such a source before it is marked.
+func (s Scope) Searches(source deps.Source) bool {
+	return s.any(func(p Policy) bool {
+		return slices.ContainsFunc(p.asks, func(a ask) bool { return a.Fires(source, true) && !a.Fires(source, false) })
+	})
+}
+
 // FollowsCSI reports whether any policy restarts the workload for rotations by the Secrets Store CSI driver.
 func (s Scope) FollowsCSI() bool {
 	return s.followsCSI(func(a ask) bool { return a.Triggers[v1alpha1.SecretProviderClass].Asked() })

@@ -34,13 +34,25 @@ func TestTrustSparesOnlyWhatKICKDidNotSeeHappen(t *testing.T) {
 		w.decide()
 	}
 	trusts := func(w *world) { w.trust() }
+	honors := func(annotation string) func(*world) {
+		return func(w *world) {
+			parsed, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{
+				Adoption: v1alpha1.AdoptionTrust, Discovery: v1alpha1.Discovery{Honor: []v1alpha1.Tool{v1alpha1.Reloader}},
+			}})
+			annotations := map[string]string{"reloader.stakater.com/" + annotation: "true"}
+			w.facts.Scope = policy.ScopeOf([]policy.Policy{parsed}, policy.Workload{Kind: v1alpha1.Deployment, Annotations: annotations})
+		}
+	}
 	for name, tc := range map[string]struct {
 		story []func(*world)
 		want  string
 	}{
-		"the first meeting":         {[]func(*world){trusts}, spared},
-		"a later change":            {[]func(*world){met, changes}, restarted},
-		"a source that comes later": {[]func(*world){met, changes, found}, spared},
+		"the first meeting":                         {[]func(*world){trusts}, spared},
+		"a later change":                            {[]func(*world){met, changes}, restarted},
+		"a source that comes later":                 {[]func(*world){met, changes, found}, spared},
+		"a marked source at the first meeting":      {[]func(*world){honors("search"), found}, spared},
+		"a source that is written and marked later": {[]func(*world){met, honors("search"), changes, found}, restarted},
+		"a later source without a search":           {[]func(*world){met, honors("auto"), changes, found}, spared},
 		"a source that is created later": {[]func(*world){met, changes, found, func(w *world) {
 			w.facts.Debuts = map[deps.Source]*observation.Debut{db: {Source: true}}
 		}}, restarted},
