@@ -14,6 +14,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -22,6 +23,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/feature"
 	"github.com/kick-dev/kick/internal/core/obstacle"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -108,6 +110,7 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 	installed, _ := cluster.Manager(ctx) // The inspector notes a failure.
 	scopes := inspect.Scopes(cluster, installed)
 	whole.Schedule, whole.Warnings = preview.ScheduleOf(parsed.Schedule, cluster.Now()), webhooks.Advice(ctx, scopes, cluster.Clock, p)
+	whole.Warnings = append(whole.Warnings, uninstalled(cluster.Client.RESTMapper(), &p.Terms().Discovery)...)
 	var namespaces []string
 	if namespaces, whole.Replaces, err = reachOf(ctx, scopes, p); err != nil {
 		return nil, err
@@ -126,6 +129,19 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 		reports = append(reports, whole)
 	}
 	return reports, nil
+}
+
+// uninstalled warns of the integrations that a policy asks for, and whose CRD the cluster lacks.
+func uninstalled(mapper meta.RESTMapper, discovery *v1alpha1.Discovery) (warnings []string) {
+	for _, f := range feature.All {
+		if !f.Asked(discovery) {
+			continue
+		}
+		if _, err := mapper.KindFor(f.Resource); meta.IsNoMatchError(err) {
+			warnings = append(warnings, fmt.Sprintf("the API server does not serve %s: %s", f.Resource.GroupResource(), f.HowToInstall()))
+		}
+	}
+	return warnings
 }
 
 // reachOf lists the namespaces of a policy, and those of a stored policy that it would replace.

@@ -7,8 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/testing/golden"
 )
 
@@ -127,5 +129,17 @@ func TestEveryCommandHasHelp(t *testing.T) {
 		if code != 0 || !strings.Contains(help, "kubectl kick options") {
 			t.Errorf("%s does not point to the flags of kubectl:\n%s", command, help)
 		}
+	}
+}
+
+func TestPreviewWarnsOfAnIntegrationWithoutItsCRD(t *testing.T) {
+	mapper := meta.NewDefaultRESTMapper(nil)
+	mapper.Add(v1alpha1.ArgoRollout.GroupVersion().WithKind(string(v1alpha1.ArgoRollout)), meta.RESTScopeNamespace)
+	both := &v1alpha1.Discovery{Kinds: []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}, SecretsStoreCSI: v1alpha1.SourcesFollow}
+	if said := uninstalled(mapper, both); len(said) != 1 || !strings.Contains(said[0], "install the Secrets Store CSI driver") {
+		t.Errorf("with Rollouts and no driver: %q", said)
+	}
+	if said := uninstalled(mapper, &v1alpha1.Discovery{}); len(said) > 0 {
+		t.Errorf("for a policy that asks for neither: %q", said)
 	}
 }

@@ -105,6 +105,12 @@ func (s *Schema) remedy(fault *field.Error) string {
 		return "write a whole number, without quotes"
 	case exemplified && rest == "":
 		return "write a value such as " + example
+	case strings.Contains(fault.Detail, "of type string") && rest == "" && of.ValueValidation != nil && len(of.ValueValidation.Enum) > 0:
+		values := make([]string, len(of.ValueValidation.Enum))
+		for i, value := range of.ValueValidation.Enum {
+			values[i] = fmt.Sprintf("%q", value.Object)
+		}
+		return "write one of " + strings.Join(values, ", ") + ", with the quotes"
 	case strings.Contains(fault.Detail, "of type string") && fault.BadValue != "array" && fault.BadValue != "object":
 		return fmt.Sprintf("YAML reads this as a %s; put it in quotes", fault.BadValue)
 	case strings.Contains(fault.Detail, "of type boolean"):
