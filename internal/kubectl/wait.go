@@ -71,16 +71,8 @@ func waitFor(ctx context.Context, s *session, key workload.Key, strict bool) err
 			return gaveUp(key, last)
 		case err != nil:
 			return err
-		case seen.excepted && strict:
-			return fmt.Errorf("some Pods of %s may run with old content: %s", shown(key), seen.line)
 		case seen.over:
-			if len(seen.unfollowed) > 0 {
-				s.say("%s: KICK does not follow the sources that only the Pods name: %s", shown(key), strings.Join(seen.unfollowed, ", "))
-			} else if !seen.excepted && !seen.trusted {
-				s.say("%s: the Pods carry every change made before %s", shown(key), w.began.UTC().Format(time.RFC3339))
-			}
-			s.say("%s: %s", shown(key), seen.line)
-			return nil
+			return seen.tell(s, key, w.began, strict)
 		case seen.line != last:
 			s.say("%s", seen.line)
 			last = seen.line
@@ -158,15 +150,6 @@ func newWaiter(ctx context.Context, s *session, key workload.Key) (*waiter, erro
 	return w, err
 }
 
-// checkResult says whether the wait is over, and if so whether with exceptions. It holds the line to print.
-type checkResult struct {
-	over, excepted bool
-	// trusted is true if some change counts as carried without a proof. unfollowed names the sources that only Pods name.
-	trusted    bool
-	unfollowed []string
-	line       string
-}
-
 // check reads the workload once.
 func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	if err := w.inspector.ReloadLedger(ctx); err != nil {
@@ -199,7 +182,9 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	if w.followManual(target, input); w.redirected {
 		return checkResult{line: "KICK has yet to take up the redirected restart"}, nil
 	}
-	return w.conclude(input)
+	result, err := w.conclude(input)
+	result.typos = deps.Typos(target.Described().Annotations, target.Described().PodAnnotations)
+	return result, err
 }
 
 // followManual picks up a redirected restart once it is in the request, and drops a withdrawn restart.
@@ -263,11 +248,7 @@ func (w *waiter) conclude(input explain.Input) (checkResult, error) {
 	review := assess.Of(status, &awaited, input.Settings.TTL, w.cluster.Now()).Review()
 	switch delivery := review.Delivery(); {
 	case delivery == assess.Delivered:
-		result := checkResult{over: true, excepted: review.Except.Any(), trusted: len(review.Adoption.Trusted) > 0, line: review.Sentence()}
-		for _, source := range review.Unfollowed {
-			result.unfollowed = append(result.unfollowed, source.String())
-		}
-		return result, nil
+		return delivered(input, review), nil
 	case delivery == assess.Undeliverable:
 		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", shown(w.key), progress(input.Request))
 	case status != nil && !status.Phase.Terminal():

@@ -16,6 +16,8 @@ type Review struct {
 	Proofs []freshness.Line
 	// Lacked are the changes that a staying Pod may lack.
 	Lacked freshness.Changes
+	// Assumed are the trusted changes that no proof bears out.
+	Assumed []deps.Source
 	// Unfollowed are the sources that only Pods name, such as those of a volume that a mesh injects.
 	Unfollowed []deps.Source
 	// Standard are the sources of that sort that clusters add to every Pod. They are not among Unfollowed, and weaken no verdict.
@@ -36,6 +38,11 @@ func (a Assessment) Review() Review {
 	}
 	for _, source := range a.Adoption.Trusted.Newest() {
 		r.Proofs = append(r.Proofs, freshness.Line{Source: source, ChangedAt: a.Adoption.Trusted[source], Proof: freshness.ByTrust})
+	}
+	for _, proof := range freshness.Explain(a.Adoption.Trusted, s.evidence) {
+		if proof.Proof == freshness.Unproven {
+			r.Assumed = append(r.Assumed, proof.Source)
+		}
 	}
 	for _, source := range onlyInPods(s) {
 		if source.Kind == v1alpha1.ConfigMap && slices.Contains(ofServiceAccounts, source.Name) {

@@ -136,7 +136,12 @@ var situations = map[string]struct {
 			{Source: deps.Source{Kind: v1alpha1.Secret, Name: "mesh"}}, {Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}},
 		}, in.Facts.References...)
 	}), explain.ActionNothing, "only the Pods name it"},
-	"trusted":     {situation(manage(v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}), asked), explain.ActionNothing, "adoption: Trust"},
+	"trusted": {situation(manage(v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}), asked), explain.ActionNothing, "adoption: Trust"},
+	"fresh-but-left-out": {situation(func(in *explain.Input) {
+		in.Facts.Evidence.Pods = in.Facts.Evidence.Pods[1:]
+		delete(in.Facts.Changes, config)
+		in.Standings[config] = explain.SourceState{Standing: explain.NotCovered, Detail: "an annotation of Reloader excludes or ignores it"}
+	}, asked), explain.ActionNothing, "each source that KICK follows"},
 	"not-managed": {situation(manage()), explain.ActionNothing, "none selects the workload"},
 	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), asked), explain.ActionWait, "a (suspended)"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {

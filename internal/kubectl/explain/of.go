@@ -47,6 +47,16 @@ func (in Input) Status() *v1alpha1.KickRequestStatus {
 	return &in.Request.Status
 }
 
+// LeftOut lists the sources of the workload whose changes do not count.
+func (in Input) LeftOut() (sources []deps.Source) {
+	for _, reference := range in.Facts.References {
+		if standing := in.Standings[reference.Source].Standing; standing == Ignored || standing == NotCovered {
+			sources = append(sources, reference.Source)
+		}
+	}
+	return sources
+}
+
 // SourceState is the standing of a source with its reason.
 type SourceState struct {
 	Standing Standing
@@ -274,10 +284,11 @@ func carriedVerdict(in Input, review assess.Review) Verdict {
 		return Verdict{Undecided, "no Pod lacks a change, but one came after the template of a rollout that is not complete"}
 	case len(review.Except.Unready) > 0:
 		return Verdict{Fresh, review.Sentence()}
+	case len(review.Assumed) > 0:
+		return Verdict{Fresh, "some changes are taken as carried because of adoption: Trust, and every running Pod carries the others"}
+	case len(review.Unfollowed)+len(in.LeftOut()) > 0:
+		return Verdict{Fresh, "every running Pod carries the last change of each source that KICK follows"}
 	default:
-		if len(review.Unfollowed) > 0 {
-			return Verdict{Fresh, "every running Pod carries the last change of each source that KICK follows"}
-		}
 		return Verdict{Fresh, "every running Pod carries the last change of each source it reads"}
 	}
 }

@@ -1,0 +1,89 @@
+package kubectl
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+)
+
+// checkResult says whether the wait is over, and if so whether with exceptions. It holds the line to print.
+type checkResult struct {
+	over, excepted bool
+	// assumed are the sources whose change counts as carried without a proof.
+	assumed []deps.Source
+	// leftOut are the sources of the workload that do not count. unfollowed are those that only Pods name.
+	leftOut, unfollowed []deps.Source
+	// warnings name the annotations that have no effect. typos are those among them that were meant to declare a source.
+	warnings, typos []string
+	line            string
+}
+
+func delivered(input explain.Input, review assess.Review) checkResult {
+	return checkResult{
+		over: true, excepted: review.Except.Any(), assumed: review.Assumed, leftOut: input.LeftOut(), unfollowed: review.Unfollowed,
+		warnings: input.Warnings, line: review.Sentence(),
+	}
+}
+
+// tell ends a wait that began at some time. It claims nothing for a source that KICK has not judged.
+func (r checkResult) tell(s *session, key workload.Key, began time.Time, strict bool) error {
+	doubt := r.doubt()
+	if strict && doubt != "" {
+		return fmt.Errorf("some Pods of %s may run with old content: %s", shown(key), doubt)
+	}
+	for _, warning := range r.warnings {
+		s.say("%s: warning: %s", shown(key), warning)
+	}
+	if len(r.assumed) > 0 {
+		s.say("%s: %s", shown(key), r.onTrust())
+		if !r.excepted {
+			r.line = "nothing is left to wait for" // The request's sentence is about its own changes, and would read as a proof.
+		}
+	}
+	claim := "the Pods carry every change made before " + began.UTC().Format(time.RFC3339)
+	switch {
+	case len(r.unfollowed) > 0:
+		s.say("%s: KICK does not follow the sources that only the Pods name: %s", shown(key), someSources(r.unfollowed))
+	case doubt != "":
+	case len(r.leftOut) > 0:
+		s.say("%s: %s, except in the sources that do not count: %s", shown(key), claim, someSources(r.leftOut))
+	case len(r.warnings) > 0:
+		s.say("%s: %s, in the sources that KICK follows", shown(key), claim)
+	default:
+		s.say("%s: %s", shown(key), claim)
+	}
+	s.say("%s: %s", shown(key), r.line)
+	return nil
+}
+
+// doubt says why some Pod may lack a change that its owner wants it to have, empty if none may.
+func (r checkResult) doubt() string {
+	switch {
+	case r.excepted:
+		return r.line
+	case len(r.typos) > 0:
+		return strings.Join(r.typos, ". ")
+	case len(r.assumed) > 0:
+		return r.onTrust()
+	default:
+		return ""
+	}
+}
+
+func (r checkResult) onTrust() string {
+	return "the last write of " + someSources(r.assumed) + " is taken as carried without a proof, because of adoption: Trust"
+}
+
+func someSources(sources []deps.Source) string {
+	names := make([]string, len(sources))
+	for i, source := range sources {
+		names[i] = source.String()
+	}
+	return words.Some(names)
+}

@@ -1,0 +1,76 @@
+package kubectl
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	testingclock "k8s.io/utils/clock/testing"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/servertime"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+)
+
+func TestWaitClaimsNothingForSourcesThatKICKHasNotJudged(t *testing.T) {
+	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	db := deps.Reference{Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}, Readers: []deps.Reader{{Container: "app"}}}
+	trusting, _ := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}})
+	const claim = "the Pods carry every change made before 2026-08-06T12:00:00Z"
+	for name, tc := range map[string]struct {
+		changes       freshness.Changes
+		standing      explain.Standing
+		typos         []string
+		says          string
+		claims, fails bool
+	}{
+		"a trusted write before the Pod": {changes: freshness.Changes{db.Source: noon.Add(-2 * time.Hour)}, says: claim + "\n", claims: true},
+		"a trusted write after the Pod": {
+			changes: freshness.Changes{db.Source: noon.Add(-time.Minute)}, says: "Secret/db is taken as carried without a proof", fails: true,
+		},
+		"a source that is left out": {standing: explain.NotCovered, says: "except in the sources that do not count: Secret/db", claims: true},
+		"a typo":                    {typos: []string{`"licence" has no kind`}, says: `warning: "licence" has no kind`, fails: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := &waiter{
+				cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
+				awaited: &assess.Observed{Changes: tc.changes},
+			}
+			pod := freshness.Pod{Name: "web-1-a", ArrivedAt: noon.Add(-time.Hour), Fetches: []deps.Reference{db}}
+			seen, err := w.conclude(explain.Input{
+				Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
+					Phase: v1alpha1.PhaseNoLongerRequired, AdoptedAt: &metav1.MicroTime{Time: noon},
+				}},
+				Facts: assess.Facts{
+					Scope: policy.Scope{Policies: []policy.Policy{trusting}}, References: []deps.Reference{db},
+					Evidence: freshness.Evidence{
+						Rollout: rollout.State{Complete: true}, RevisionRead: true, PodsRead: true, Pods: []freshness.Pod{pod},
+					},
+				},
+				Standings: map[deps.Source]explain.SourceState{db.Source: {Standing: tc.standing}}, Warnings: tc.typos,
+			})
+			if err != nil || !seen.over {
+				t.Fatalf("the wait is not over: %+v, %v", seen, err)
+			}
+			seen.typos = tc.typos
+			var out bytes.Buffer
+			s, key := sessionOn(nil, noon, &out, &out), workload.Key{Kind: v1alpha1.Deployment, Name: "web"}
+			err = seen.tell(s, key, noon, false)
+			if said := out.String(); err != nil || !strings.Contains(said, tc.says) || strings.Contains(said, claim) != tc.claims {
+				t.Errorf("it says\n%s%v", said, err)
+			}
+			if err := seen.tell(s, key, noon, true); (err != nil) != tc.fails {
+				t.Errorf("with --strict: %v", err)
+			}
+		})
+	}
+}
