@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	. "github.com/onsi/gomega"
-	"k8s.io/utils/ptr"
 )
 
 func TestArgoStandsInOnlyIfItHasAllPodsOfTheTemplate(t *testing.T) {
@@ -15,7 +14,7 @@ func TestArgoStandsInOnlyIfItHasAllPodsOfTheTemplate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := begin(t)
 			d := s.deployment("base", "db")
-			d.Spec.Replicas = ptr.To(own)
+			d.Spec.Replicas = new(own)
 			s.create(d)
 			s.serving(d, int(own))
 			s.running(referring(d))
