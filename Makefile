@@ -250,6 +250,8 @@ PHASES ?=
 BENCH ?= .
 BENCH_FLAGS ?=
 BENCH_JSON ?= bin/bench.json
+# AGAINST names a commit whose manager is measured in turn with this one.
+AGAINST ?=
 
 # How many random histories, of how many steps on average.
 SOAK_CHECKS ?= 3000
@@ -305,10 +307,17 @@ newcomer: ## Clone the last commit and follow the README and the quickstart, wit
 	test/newcomer.sh
 
 .PHONY: bench
-bench: build bin/testbed ## Measure KICK on a big cluster and the core alone (SCALE=1, PHASES=…, BENCH_FLAGS=…)
-	$(if $(BENCH),go test -run '^$$' -bench '$(BENCH)' -benchmem $(BENCHED))
+bench: build bin/testbed $(if $(AGAINST),bin/manager-against) ## Measure KICK on a big cluster and the core alone (SCALE=1, PHASES=…, AGAINST=COMMIT)
+	$(if $(if $(AGAINST),,$(BENCH)),go test -run '^$$' -bench '$(BENCH)' -benchmem $(BENCHED))
 	bin/testbed build
-	cd test/bench && go run . -scale $(SCALE) -phases '$(PHASES)' -json $(abspath $(BENCH_JSON)) $(BENCH_FLAGS)
+	cd test/bench && go run . -scale $(SCALE) -phases '$(PHASES)' -json $(abspath $(BENCH_JSON)) \
+	  $(if $(AGAINST),-against $(abspath bin/manager-against)) $(BENCH_FLAGS)
+
+.PHONY: bin/manager-against
+bin/manager-against:
+	@echo "Building the manager of $(AGAINST)"
+	@tree=$$(mktemp -d) && trap 'rm -rf "$$tree"' EXIT && git archive '$(AGAINST)' | tar -x -C "$$tree" && \
+	  cd "$$tree" && $(COMPILE) -ldflags "-s -w -X main.version=$(AGAINST)" -o $(abspath $@) ./cmd/manager $(COUNTED)
 
 # The packages with Go benchmarks.
 BENCHED := ./internal/core/... ./internal/cluster/ledger ./webhooks

@@ -55,7 +55,7 @@ type bench struct {
 }
 
 // start boots a control plane, installs KICK and loads the shape. It leaves KICK stopped, so the first phase shows an adoption.
-func (b *bench) start(ctx context.Context) error {
+func (b *bench) start(ctx context.Context, defaults bool) error {
 	program, err := filepath.Abs(b.options.manager)
 	if err != nil {
 		return fmt.Errorf("find the manager: %w", err)
@@ -82,13 +82,13 @@ func (b *bench) start(ctx context.Context) error {
 	if b.k8s.Client, err = client.New(b.config, client.Options{Scheme: scheme}); err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
-	if err := b.install(ctx, "--set=maxConcurrentRestarts=0"); err != nil {
+	if err := b.install(ctx, defaults); err != nil {
 		return err
 	}
 	if b.sight, err = watchCluster(ctx, b.config); err != nil {
 		return err
 	}
-	return b.load(ctx)
+	return b.load(ctx, defaults)
 }
 
 // stop ends the control plane and removes its folder, unless -keep is set.
@@ -106,11 +106,14 @@ func (b *bench) stop(ctx context.Context) error {
 	return os.RemoveAll(b.bed.Dir())
 }
 
-// install installs or upgrades the chart with one replica and the given settings.
-func (b *bench) install(ctx context.Context, settings ...string) error {
+// install installs or upgrades the chart with one replica. Without the defaults, restarts have no limit.
+func (b *bench) install(ctx context.Context, defaults bool, settings ...string) error {
 	arguments := []string{
 		"upgrade", "--install", "kick", b.options.chart, "--namespace", kickNamespace, "--create-namespace", "--wait", "--timeout", "5m",
 		"--reset-values", "--set=replicas=1",
+	}
+	if !defaults {
+		arguments = append(arguments, "--set=maxConcurrentRestarts=0")
 	}
 	if output, err := b.bed.Helm(ctx, slices.Concat(arguments, settings, b.options.helm)...); err != nil {
 		return fmt.Errorf("install KICK: %w: %s", err, output)
@@ -119,12 +122,16 @@ func (b *bench) install(ctx context.Context, settings ...string) error {
 }
 
 // load creates the shape. The policies come first, because they need KICK's webhook. KICK is stopped for the rest.
-func (b *bench) load(ctx context.Context) error {
+func (b *bench) load(ctx context.Context, defaults bool) error {
 	began := time.Now()
 	var namespaces, policies []client.Object
 	for _, name := range b.shape.namespaces() {
 		namespaces = append(namespaces, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
-		policies = append(policies, policy(name))
+		everything := policy(name)
+		if defaults {
+			everything.Spec.Restart = v1alpha1.Restart{}
+		}
+		policies = append(policies, everything)
 	}
 	if err := b.k8s.create(ctx, namespaces, policies); err != nil {
 		return err

@@ -14,6 +14,15 @@ const (
 	adoptionWritesOfS     = 5300
 )
 
+// The targets of a comparison on shape S, with the defaults. The ratios are to a build of the commit 354dafd.
+const (
+	cpuRatio          = 0.55
+	memoryRatio       = 0.8
+	tailRatio         = 0.7
+	requestsPerSingle = 9
+	requestsPerBurst  = 10
+)
+
 // On the machine that the budget was set on, the quickest other tool took this long from change to stamp. Like the reference
 // client, that tool makes two requests for each change.
 const (

@@ -62,11 +62,15 @@ func (b *bench) restartBurst(ctx context.Context) ([]time.Duration, error) {
 // outcome is the result of an experiment with KICK.
 type outcome struct {
 	Latencies
-	requestsPerRestart float64
+	Cost
 }
 
 // record runs an experiment and stores its latencies and KICK's traffic under a name.
 func (b *bench) record(ctx context.Context, name string, run experiment) (outcome, error) {
+	before, err := b.kick.usage()
+	if err != nil {
+		before = Usage{} // The experiment starts the process.
+	}
 	mark := b.bed.Audit().Mark()
 	latencies, err := run(ctx)
 	if err != nil {
@@ -76,8 +80,11 @@ func (b *bench) record(ctx context.Context, name string, run experiment) (outcom
 	if err != nil {
 		return outcome{}, err
 	}
-	b.report.Traffic[name], b.report.Stamps[name] = traffic, latenciesOf(latencies)
-	return outcome{b.report.Stamps[name], float64(traffic.Total()) / float64(len(latencies))}, nil
+	after, err := b.kick.usage()
+	cost := Cost{CPU: after.CPU - before.CPU, RequestsPerRestart: float64(traffic.Total()) / float64(len(latencies))}
+	b.report.Traffic[name], b.report.Stamps[name], b.report.Costs[name] = traffic, latenciesOf(latencies), cost
+	fmt.Fprintf(b.out, "  %s: last stamp %s, CPU %s; %s\n", name, b.report.Stamps[name].Max.Round(time.Millisecond), cost.CPU, traffic)
+	return outcome{b.report.Stamps[name], cost}, err
 }
 
 // oneChange measures changes of Secrets with one consumer each.
@@ -89,7 +96,7 @@ func oneChange(ctx context.Context, b *bench) error {
 	name := fmt.Sprintf("1 change, 1 consumer (%d times)", b.options.repeat)
 	b.report.add(name, "change → stamp, p50", milliseconds(got.P50), "ms")
 	b.report.add(name, "change → stamp, p99", milliseconds(got.P99), "ms").within(changeP99Milliseconds, PaceTail)
-	b.report.add(name, "requests per change", got.requestsPerRestart, "").atMost(requestsPerChange)
+	b.report.add(name, "requests per change", got.RequestsPerRestart, "").atMost(requestsPerChange)
 	return nil
 }
 
@@ -101,7 +108,7 @@ func fanOut(ctx context.Context, b *bench) error {
 	}
 	name := fmt.Sprintf("1 change, %d consumers", b.shape.Sharers)
 	b.report.add(name, "last stamp", got.Max.Seconds(), "s").within(fanOutSeconds, PaceTypical)
-	b.report.add(name, "requests per consumer", got.requestsPerRestart, "").atMost(requestsPerConsumer)
+	b.report.add(name, "requests per consumer", got.RequestsPerRestart, "").atMost(requestsPerConsumer)
 	return nil
 }
 
@@ -114,7 +121,7 @@ func burst(ctx context.Context, b *bench) error {
 	name := fmt.Sprintf("%d sources changed at once", b.shape.Burst)
 	b.report.add(name, "change → stamp, p50", got.P50.Seconds(), "s")
 	b.report.add(name, "last stamp", got.Max.Seconds(), "s").within(burstSeconds, PaceTypical)
-	b.report.add(name, "requests per change", got.requestsPerRestart, "")
+	b.report.add(name, "requests per change", got.RequestsPerRestart, "")
 	return b.reportUsage(name)
 }
 

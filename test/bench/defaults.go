@@ -16,9 +16,13 @@ const stagger = 270 * time.Millisecond
 // defaults repeats the three experiments with the default quiet period, minimum interval and limit on restarts. These settings
 // delay restarts on purpose, so the times have no targets.
 func defaults(ctx context.Context, b *bench) error {
-	if err := useDefaults(ctx, b); err != nil {
+	if err := b.useSettings(ctx, true); err != nil {
 		return err
 	}
+	return withDefaults(ctx, b)
+}
+
+func withDefaults(ctx context.Context, b *bench) error {
 	// Earlier phases change the first workloads in quick succession, which can double their minimum interval.
 	burst := b.shape.apps(b.shape.Burst, b.shape.Burst)
 	for _, e := range []struct {
@@ -41,21 +45,25 @@ func defaults(ctx context.Context, b *bench) error {
 		}
 		name := "defaults: " + fmt.Sprintf(e.title, len(e.keys))
 		b.report.addLatencies(name, got.Latencies)
-		b.report.add(name, "requests per restart", got.requestsPerRestart, "")
+		b.report.add(name, "requests per restart", got.RequestsPerRestart, "")
+		b.report.add(name, "CPU", got.CPU.Seconds(), "s")
 	}
 	return b.reportUsage("defaults")
 }
 
-// useDefaults removes the benchmark's settings from the policies and the release, and starts a new process.
-func useDefaults(ctx context.Context, b *bench) error {
-	namespaces := b.shape.namespaces()
+// useSettings gives the policies and the release the defaults, or takes all delays away. It starts a new process.
+func (b *bench) useSettings(ctx context.Context, defaults bool) error {
+	restart, namespaces := `{"quietPeriod":"0s","minInterval":"0s"}`, b.shape.namespaces()
+	if defaults {
+		restart = "null"
+	}
 	err := parallel(ctx, len(namespaces), func(i int) error {
-		return b.k8s.patch(ctx, policy(namespaces[i]), `{"spec":{"restart":null}}`)
+		return b.k8s.patch(ctx, policy(namespaces[i]), `{"spec":{"restart":%s}}`, restart)
 	})
 	if err != nil {
 		return err
 	}
-	if err := b.install(ctx); err != nil {
+	if err := b.install(ctx, defaults); err != nil {
 		return err
 	}
 	_, err = b.kick.restart(ctx)
@@ -72,7 +80,9 @@ func awaitInterval(ctx context.Context, b *bench, keys []client.ObjectKey) error
 	interval := stored.Spec.Restart.MinInterval.Duration + time.Second
 	var left time.Duration
 	for _, last := range b.sight.stampsOf(keys) {
-		left = max(left, interval-time.Since(last.seen))
+		if last.generation > 1 {
+			left = max(left, interval-time.Since(last.seen))
+		}
 	}
 	return sleep(ctx, left)
 }

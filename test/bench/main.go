@@ -24,6 +24,7 @@ type options struct {
 	release     int
 	phases      []string
 	repeat      int
+	rounds      int
 	idle        time.Duration
 	json        string
 	keep        bool
@@ -31,8 +32,9 @@ type options struct {
 	peer        string
 	environment map[string]string
 
-	// manager and chart are paths, absolute or relative to the working folder.
+	// manager, against and chart are paths, absolute or relative to the working folder.
 	manager string
+	against string
 	chart   string
 }
 
@@ -44,6 +46,9 @@ func parseOptions(arguments []string) (options, error) {
 	flags.IntVar(&o.release, "release-bytes", 50<<10,
 		"How large the release records of Helm are. KICK does not read them; the API server and etcd hold them.")
 	flags.StringVar(&o.manager, "manager", "../../bin/manager", "The manager binary to measure. It has to accept this chart's flags.")
+	flags.StringVar(&o.against, "against", "",
+		"Another manager binary. The two are measured in turn, with the defaults, and the table shows their ratios.")
+	flags.IntVar(&o.rounds, "rounds", 3, "With -against, how often each build is measured.")
 	flags.Func("phases", "The phases to run, separated by commas: "+strings.Join(phaseNames(), ", ")+
 		". By default all run but the optional ones.",
 		func(text string) error {
@@ -73,8 +78,11 @@ func parseOptions(arguments []string) (options, error) {
 	if err := flags.Parse(arguments); err != nil {
 		return o, err
 	}
-	if o.scale <= 0 || o.repeat < 1 || o.idle <= 0 || o.release <= 0 {
-		return o, errors.New("-scale, -repeat, -idle and -release-bytes must be positive")
+	if o.scale <= 0 || o.repeat < 1 || o.rounds < 1 || o.idle <= 0 || o.release <= 0 {
+		return o, errors.New("-scale, -repeat, -rounds, -idle and -release-bytes must be positive")
+	}
+	if o.against != "" && len(o.phases) > 0 {
+		return o, errors.New("-against has phases of its own: leave out -phases")
 	}
 	return o, nil
 }
@@ -104,12 +112,26 @@ func run() error {
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
-	_, err = measure(ctx, o, os.Stderr, os.Stdout)
+	if o.against != "" {
+		_, err = compare(ctx, o, os.Stderr, os.Stdout)
+	} else {
+		_, err = measure(ctx, o, os.Stderr, os.Stdout)
+	}
 	return err
 }
 
 // measure runs the benchmark. If a phase fails, the table still shows the earlier measurements.
-func measure(ctx context.Context, o options, progress, table io.Writer) (report *Report, err error) {
+func measure(ctx context.Context, o options, progress, table io.Writer) (*Report, error) {
+	report, err := perform(ctx, o, chosen(o.phases), false, progress)
+	if report == nil {
+		return nil, err
+	}
+	report.Markdown(table)
+	return report, errors.Join(err, writeJSON(o.json, report))
+}
+
+// perform runs phases on a new cluster, which begins with the defaults or without delays.
+func perform(ctx context.Context, o options, phases []phase, defaults bool, progress io.Writer) (report *Report, err error) {
 	version, err := exec.CommandContext(ctx, o.manager, "--version").Output()
 	if err != nil {
 		return nil, fmt.Errorf("run the manager: %w", err)
@@ -118,14 +140,13 @@ func measure(ctx context.Context, o options, progress, table io.Writer) (report 
 	shape := scaled(o.scale)
 	shape.ReleaseBytes = o.release
 	b := &bench{options: o, shape: shape, out: progress, report: newReport(shape, strings.TrimSpace(string(version)))}
-	defer func() { err = errors.Join(err, b.stop(context.WithoutCancel(ctx))) }()
-	if err := b.start(ctx); err != nil {
+	ctx, stopWatches := context.WithCancel(ctx)
+	defer func() {
+		stopWatches()
+		err = errors.Join(err, b.stop(context.WithoutCancel(ctx)))
+	}()
+	if err := b.start(ctx, defaults); err != nil {
 		return nil, err
 	}
-	err = b.run(ctx)
-	b.report.Markdown(table)
-	if o.json != "" {
-		err = errors.Join(err, b.report.write(o.json))
-	}
-	return b.report, err
+	return b.report, b.run(ctx, phases)
 }

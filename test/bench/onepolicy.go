@@ -24,7 +24,7 @@ func onePolicy(ctx context.Context, b *bench) error {
 	defer ports.Release(port)
 	profiler := loopback.Address(port)
 	err = errors.Join(b.kick.stop(ctx),
-		b.install(ctx, "--force-conflicts", "--set=maxConcurrentRestarts=0", "--set=extraArgs={--pprof-bind-address="+profiler+"}"))
+		b.install(ctx, false, "--force-conflicts", "--set=extraArgs={--pprof-bind-address="+profiler+"}"))
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func costUnder(ctx context.Context, b *bench, name, profiler string) error {
 	got, err := b.record(ctx, name, b.restartSingly)
 	b.report.add(name, "live heap after a start", float64(heap>>10), "KiB")
 	b.report.add(name, "requests of a start", float64(start.Total()), "")
-	b.report.add(name, "requests per change", got.requestsPerRestart, "").atMost(requestsPerChange)
+	b.report.add(name, "requests per change", got.RequestsPerRestart, "").atMost(requestsPerChange)
 	return err
 }
 

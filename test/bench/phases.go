@@ -37,13 +37,15 @@ var phases = []phase{
 	{name: "peer", optional: true, run: peers},
 }
 
-// run runs the chosen phases. Adoption always runs, because the other phases depend on it.
-func (b *bench) run(ctx context.Context) error {
+// chosen returns the phases of these names, or the usual ones for none. Adoption always runs, because the other phases depend on it.
+func chosen(names []string) []phase {
+	return slices.DeleteFunc(slices.Clone(phases), func(p phase) bool {
+		return p.name != "adoption" && !slices.Contains(names, p.name) && (len(names) > 0 || p.optional)
+	})
+}
+
+func (b *bench) run(ctx context.Context, phases []phase) error {
 	for _, p := range phases {
-		chosen := slices.Contains(b.options.phases, p.name) || (len(b.options.phases) == 0 && !p.optional)
-		if !chosen && p.name != "adoption" {
-			continue
-		}
 		began := time.Now()
 		if err := p.run(ctx, b); err != nil {
 			return fmt.Errorf("phase %s: %w", p.name, err)

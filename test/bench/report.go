@@ -20,6 +20,9 @@ type Report struct {
 	Traffic map[string]Traffic   `json:"traffic"`
 	Usage   map[string]Usage     `json:"usage"`
 	Stamps  map[string]Latencies `json:"stamps,omitempty"`
+	Costs   map[string]Cost      `json:"costs,omitempty"`
+	// Adoption is the time from the first start until every workload is settled.
+	Adoption time.Duration `json:"adoption"`
 	// Others holds the latencies of other tools, by tool and phase.
 	Others map[string]map[string]Latencies `json:"others,omitempty"`
 }
@@ -30,6 +33,12 @@ type Latencies struct {
 	P90 time.Duration `json:"p90"`
 	P99 time.Duration `json:"p99"`
 	Max time.Duration `json:"max"`
+}
+
+// Cost is what an experiment costs KICK and the API server.
+type Cost struct {
+	CPU                time.Duration `json:"cpu"`
+	RequestsPerRestart float64       `json:"requestsPerRestart"`
 }
 
 // Row is one measurement against its target.
@@ -67,7 +76,7 @@ const (
 func newReport(shape Shape, version string) *Report {
 	return &Report{
 		Shape: shape, Version: version, Began: time.Now(), Traffic: map[string]Traffic{}, Usage: map[string]Usage{},
-		Stamps: map[string]Latencies{}, Others: map[string]map[string]Latencies{},
+		Stamps: map[string]Latencies{}, Costs: map[string]Cost{}, Others: map[string]map[string]Latencies{},
 	}
 }
 
@@ -118,10 +127,7 @@ func (r *Report) Markdown(out io.Writer) {
 	for _, row := range r.Rows {
 		target, here, met := "", "", ""
 		if row.Limit != nil {
-			target, met = "≤ "+quantity(*row.Limit, row.Unit), "no"
-			if row.Met() {
-				met = "yes"
-			}
+			target, met = "≤ "+quantity(*row.Limit, row.Unit), yesIf(row.Met())
 		}
 		if row.LimitHere != nil {
 			here = "≤ " + quantity(*row.LimitHere, row.Unit)
@@ -140,9 +146,12 @@ func quantity(value float64, unit string) string {
 	return number + " " + unit
 }
 
-// write stores the report as JSON.
-func (r *Report) write(path string) error {
-	encoded, err := json.MarshalIndent(r, "", "  ")
+// writeJSON stores measurements, unless the path is empty.
+func writeJSON(path string, measurements any) error {
+	if path == "" {
+		return nil
+	}
+	encoded, err := json.MarshalIndent(measurements, "", "  ")
 	if err != nil {
 		return fmt.Errorf("encode the report: %w", err)
 	}

@@ -27,7 +27,7 @@ func adoption(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	b.report.Traffic["adoption"] = traffic
+	b.report.Traffic["adoption"], b.report.Adoption = traffic, took
 	b.report.add("adoption", "until every workload is settled", took.Seconds(), "s").within(20, PaceTypical)
 	b.report.add("adoption", "reads", float64(traffic.Reads()), "").atMost(float64(b.shape.Sources() + constantReads))
 	b.report.add("adoption", "writes", float64(traffic.Writes()), "").atMost(adoptionWrites(b.shape))

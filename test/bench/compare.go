@@ -1,0 +1,127 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+)
+
+// figure is one row of a comparison.
+type figure struct {
+	name, unit string
+	of         func(*Report) float64
+	// ratio is the target for this build divided by the other, and most the target for this build alone. Zero means none.
+	ratio, most float64
+}
+
+var figures = []figure{
+	{name: "CPU, adoption", unit: "s", ratio: cpuRatio, of: func(r *Report) float64 { return r.Usage["adoption"].CPU.Seconds() }},
+	{name: "CPU, single changes", unit: "s", of: cpuOf("defaults/change")},
+	{name: "CPU, many consumers", unit: "s", ratio: cpuRatio, of: cpuOf("defaults/fan-out")},
+	{name: "CPU, many sources", unit: "s", ratio: cpuRatio, of: cpuOf("defaults/burst")},
+	{name: "requests per restart, single changes", most: requestsPerSingle, of: requestsOf("defaults/change")},
+	{name: "requests per restart, many consumers", most: requestsPerBurst, of: requestsOf("defaults/fan-out")},
+	{name: "requests per restart, many sources", most: requestsPerBurst, of: requestsOf("defaults/burst")},
+	{name: "peak memory", unit: "MiB", ratio: memoryRatio, of: func(r *Report) float64 { return mebibytes(r.Usage["defaults"].PeakRSS) }},
+	{name: "time of adoption", unit: "s", of: func(r *Report) float64 { return r.Adoption.Seconds() }},
+	{name: "last stamp, many consumers", unit: "s", ratio: 1, of: lastStampOf("defaults/fan-out")},
+	{name: "last stamp, many sources", unit: "s", ratio: 1, of: lastStampOf("defaults/burst")},
+	{name: "no delays: one change, p50", unit: "ms", of: func(r *Report) float64 { return milliseconds(r.Stamps["change"].P50) }},
+	{
+		name: "no delays: one change, p99", unit: "ms", ratio: tailRatio,
+		of: func(r *Report) float64 { return milliseconds(r.Stamps["change"].P99) },
+	},
+}
+
+func cpuOf(experiment string) func(*Report) float64 {
+	return func(r *Report) float64 { return r.Costs[experiment].CPU.Seconds() }
+}
+
+func requestsOf(experiment string) func(*Report) float64 {
+	return func(r *Report) float64 { return r.Costs[experiment].RequestsPerRestart }
+}
+
+func lastStampOf(experiment string) func(*Report) float64 {
+	return func(r *Report) float64 { return r.Stamps[experiment].Max.Seconds() }
+}
+
+// turn is what each build does in a comparison. One process meets the cluster and its changes with the defaults, as it would for a user.
+var turn = []phase{
+	{name: "adoption", run: adoption},
+	{name: "defaults", run: withDefaults},
+	{name: "change", run: func(ctx context.Context, b *bench) error {
+		if err := b.useSettings(ctx, false); err != nil {
+			return err
+		}
+		return oneChange(ctx, b)
+	}},
+}
+
+// Comparison holds the reports of two builds, one for each round.
+type Comparison struct {
+	Other []*Report `json:"other"`
+	This  []*Report `json:"this"`
+}
+
+// compare measures two builds in turn, each time on a new cluster. The speed of a shared machine drifts, so they also take turns at
+// going first.
+func compare(ctx context.Context, o options, progress, table io.Writer) (c Comparison, err error) {
+	other := o
+	other.manager = o.against
+	builds := []struct {
+		options options
+		reports *[]*Report
+	}{{other, &c.Other}, {o, &c.This}}
+	for round := 0; round < o.rounds && err == nil; round++ {
+		for _, build := range builds {
+			fmt.Fprintf(progress, "round %d of %d: %s\n", round+1, o.rounds, build.options.manager)
+			var report *Report
+			if report, err = perform(ctx, build.options, turn, true, progress); err != nil {
+				break
+			}
+			*build.reports = append(*build.reports, report)
+		}
+		slices.Reverse(builds)
+	}
+	if len(c.Other) > 0 && len(c.This) > 0 {
+		c.Markdown(table)
+		err = errors.Join(err, writeJSON(o.json, c))
+	}
+	return c, err
+}
+
+// Markdown writes the medians of the rounds, and their ratios.
+func (c Comparison) Markdown(out io.Writer) {
+	fmt.Fprintf(out, "\n%d workloads, median of %d\n\n", c.This[0].Shape.Workloads(), min(len(c.Other), len(c.This)))
+	fmt.Fprintf(out, "| measure | %s | %s | ratio | target | met |\n|---|---|---|---|---|---|\n", c.Other[0].Version, c.This[0].Version)
+	for _, f := range figures {
+		other, this := f.median(c.Other), f.median(c.This)
+		target, met := "", ""
+		switch {
+		case f.ratio > 0:
+			target, met = "ratio ≤ "+quantity(f.ratio, ""), yesIf(this <= f.ratio*other)
+		case f.most > 0:
+			target, met = "≤ "+quantity(f.most, f.unit), yesIf(this <= f.most)
+		}
+		fmt.Fprintf(out, "| %s | %s | %s | %.2f | %s | %s |\n", f.name, quantity(other, f.unit), quantity(this, f.unit), this/other, target, met)
+	}
+	fmt.Fprintln(out)
+}
+
+func (f figure) median(reports []*Report) float64 {
+	values := make([]float64, len(reports))
+	for i, report := range reports {
+		values[i] = f.of(report)
+	}
+	slices.Sort(values)
+	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
+}
+
+func yesIf(met bool) string {
+	if met {
+		return "yes"
+	}
+	return "no"
+}
