@@ -225,6 +225,6 @@ type noRollouts struct{}
 
 func (noRollouts) Get(context.Context, workloads.Key) (*workloads.Rollout, error) { return nil, nil }
 func (noRollouts) In(context.Context, string) ([]*workloads.Rollout, error)       { return nil, nil }
-func (noRollouts) Running(context.Context, workloads.Key) (*workloads.Rollout, error) {
+func (noRollouts) Running(context.Context, *workloads.Workload) (*workloads.Rollout, error) {
 	return nil, nil
 }

@@ -211,7 +211,7 @@ var _ = Describe("kubectl kick explain", func() {
 		Expect(explained(ctx, w).Decision.Action).To(Equal(explain.ActionNothing))
 		_, complaints, err := kick(ctx, "explain", "pod/web", "-n", namespace)
 		Expect(err).To(HaveOccurred())
-		Expect(complaints).To(ContainSubstring("deployment, statefulset or daemonset"))
+		Expect(complaints).To(ContainSubstring("deployment, statefulset, daemonset or rollout"))
 		_, complaints, err = kick(ctx, "explain", "deployment/gone", "-n", namespace)
 		Expect(err).To(HaveOccurred())
 		Expect(complaints).To(ContainSubstring("deployment/gone is not in namespace " + namespace))

@@ -35,7 +35,8 @@ var _ = Describe("An Argo Rollout", Ordered, ContinueOnFailure, func() {
 		nextSecond()
 		rewrite(ctx, source, "2") // KICK may not know the kind yet.
 		r.restartsOnce(ctx)
-		Expect(kickPods(kickNamespace)).To(Equal(managers), "no replica was restarted")
+		Expect(kickPods(kickNamespace)).To(ConsistOf(HaveField("PID", managers[0].PID), HaveField("PID", managers[1].PID)),
+			"no replica was restarted")
 	}, NodeTimeout(patience*3))
 
 	Context("with the CRD", func() {

@@ -216,6 +216,21 @@ func TestSettleAsksForAnUnwantedKindOnceInAPeriod(t *testing.T) {
 	b.settles(Readable)
 }
 
+func TestAnAnswerFromBeforeAnInstantIsAskedAgain(t *testing.T) {
+	t.Parallel()
+	b := newBed(t, Kind{})
+	before := b.clock.Now().Add(-time.Second)
+	b.settles(Absent)
+	b.answer(true, nil)
+	b.clock.SetTime(b.clock.Now().Add(time.Second))
+	if got := b.SettleSince(t.Context(), before).State; got != Absent {
+		t.Errorf("got %v, want the younger answer to hold", got)
+	}
+	if got := b.SettleSince(t.Context(), b.clock.Now()).State; got != Readable {
+		t.Errorf("got %v, want a new answer", got)
+	}
+}
+
 func TestAFailedDiscoveryIsNoProofOfAbsence(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, Kind{})

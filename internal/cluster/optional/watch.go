@@ -90,10 +90,14 @@ func (w *Watch) availability() Availability {
 
 // Settle waits a few seconds at most for the discovery and the first list. It looks for the kind even if that is not wanted,
 // unless the API server has lately said that it does not serve it.
-func (w *Watch) Settle(ctx context.Context) Availability {
+func (w *Watch) Settle(ctx context.Context) Availability { return w.SettleSince(ctx, time.Time{}) }
+
+// SettleSince is Settle, but it also distrusts an answer from before an instant.
+func (w *Watch) SettleSince(ctx context.Context, since time.Time) Availability {
 	w.mu.Lock()
 	now, news := w.availability(), w.news
-	ask := len(w.feeds) == 0 && (now.State == Pending || w.watcher.clock.Since(w.answered) >= discoveryPeriod)
+	outdated := w.watcher.clock.Since(w.answered) >= discoveryPeriod || w.answered.Before(since) && w.watcher.clock.Since(since) >= 0
+	ask := len(w.feeds) == 0 && (now.State == Pending || outdated)
 	w.asked = w.asked || ask
 	w.mu.Unlock()
 	if ask {

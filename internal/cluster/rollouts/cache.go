@@ -132,10 +132,10 @@ func (c *Cache) In(ctx context.Context, namespace string) (rollouts []*workload.
 	return rollouts, nil
 }
 
-// Running implements workload.Rollouts.
-func (c *Cache) Running(ctx context.Context, deployment workload.Key) (*workload.Rollout, error) {
-	found := c.rollouts.Settle(ctx)
-	running := c.rollouts.ByIndex(byLender, deployment.Namespace+"/"+deployment.Name)
+// Running implements workload.Rollouts. A new Deployment may have come together with the CRD.
+func (c *Cache) Running(ctx context.Context, deployment *workload.Workload) (*workload.Rollout, error) {
+	found := c.rollouts.SettleSince(ctx, deployment.Object().GetCreationTimestamp().Time)
+	running := c.rollouts.ByIndex(byLender, deployment.Key.Namespace+"/"+deployment.Key.Name)
 	switch {
 	case len(running) > 0:
 		return c.joined(slices.MinFunc(running, func(a, b any) int {

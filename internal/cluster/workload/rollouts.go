@@ -24,7 +24,7 @@ type Rollouts interface {
 	// In returns the Rollouts of a namespace, or of all, with their ReplicaSets. It leaves out those that may not be read.
 	In(ctx context.Context, namespace string) ([]*Rollout, error)
 	// Running returns the Rollout that refers to a Deployment, nil for none. The result may lack its ReplicaSets.
-	Running(ctx context.Context, deployment Key) (*Rollout, error)
+	Running(ctx context.Context, deployment *Workload) (*Rollout, error)
 }
 
 // ListedRollouts reads Rollouts from the API server. It lists a namespace only once, so it serves one question on one goroutine.
@@ -75,10 +75,10 @@ func (l *ListedRollouts) In(ctx context.Context, namespace string) ([]*Rollout, 
 }
 
 // Running implements Rollouts.
-func (l *ListedRollouts) Running(ctx context.Context, deployment Key) (*Rollout, error) {
-	rollouts, err := l.list(ctx, deployment.Namespace)
+func (l *ListedRollouts) Running(ctx context.Context, deployment *Workload) (*Rollout, error) {
+	rollouts, err := l.list(ctx, deployment.Key.Namespace)
 	for _, r := range rollouts {
-		if r.Lender() == deployment.Name {
+		if r.Lender() == deployment.Key.Name {
 			return r, nil
 		}
 	}

@@ -26,7 +26,7 @@ func (c *Client) Runner(ctx context.Context, w *Workload) (*Workload, error) {
 	case primary != nil && primary.ofFlagger():
 		return primary, nil
 	case w.Key.Kind == v1alpha1.Deployment:
-		return ofRollout(c.rollouts().Running(ctx, w.Key))
+		return ofRollout(c.rollouts().Running(ctx, w))
 	default:
 		return nil, nil
 	}
