@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlconfig "sigs.k8s.io/controller-runtime/pkg/config"
-	"sigs.k8s.io/controller-runtime/pkg/metrics/filters"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 
@@ -20,6 +19,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/telemetry"
 )
 
 // firstLists lets the controllers wait for their first lists practically forever. The log names a missing right or kind, and a restart
@@ -84,7 +84,7 @@ func metricsOptions(o options) metricsserver.Options {
 		BindAddress: o.metricsAddress, SecureServing: true, HandlerOpts: []func(*promhttp.HandlerOpts){servePartly},
 	}
 	if o.metricsAuth {
-		served.FilterProvider = filters.WithAuthenticationAndAuthorization
+		served.FilterProvider = telemetry.OnlyScrapers
 	}
 	return served
 }

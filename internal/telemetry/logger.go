@@ -1,4 +1,5 @@
-// Package telemetry sets up the manager's logger and its exporter of traces. Package report decides what they say.
+// Package telemetry sets up the manager's logger, its exporter of traces, and who may read its metrics. Package report decides what
+// they say.
 package telemetry
 
 import (

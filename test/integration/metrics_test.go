@@ -45,13 +45,12 @@ var _ = Describe("A reader of the metrics", func() {
 		process := running[0]
 
 		for header, want := range map[string]int{
-			"":                              http.StatusUnauthorized,
-			"Bearer":                        http.StatusUnauthorized,
-			"Basic " + ticket.Status.Token:  http.StatusUnauthorized,
-			ticket.Status.Token:             http.StatusUnauthorized,
-			"Bearer " + ticket.Status.Token: http.StatusForbidden,
-			// controller-runtime reports an invalid token as a failed review.
-			"Bearer " + ticket.Status.Token + "x": http.StatusInternalServerError,
+			"":                                    http.StatusUnauthorized,
+			"Bearer":                              http.StatusUnauthorized,
+			"Basic " + ticket.Status.Token:        http.StatusUnauthorized,
+			ticket.Status.Token:                   http.StatusUnauthorized,
+			"Bearer " + ticket.Status.Token:       http.StatusForbidden,
+			"Bearer " + ticket.Status.Token + "x": http.StatusUnauthorized,
 		} {
 			status, page := askForMetrics(ctx, process, header)
 			Expect(status).To(Equal(want), header)
