@@ -235,7 +235,7 @@ var _ = Describe("The guard", func() {
 		upgrade := func(ctx context.Context, values ...string) {
 			GinkgoHelper()
 			helm(ctx, append([]string{"upgrade", "kick", "../../charts/kick", "--namespace", kickNamespace, "--force-conflicts",
-				"--reset-values", "--wait", "--timeout", "3m"}, values...)...)
+				"--reset-values", "--set", integrations, "--wait", "--timeout", "3m"}, values...)...)
 		}
 		upgrade(ctx, "--set", "webhook.guard.exemptUsers={bob,"+foreigner+"}", "--set", "webhook.guard.exemptGroups={on-call}")
 		DeferCleanup(func(ctx SpecContext) { upgrade(ctx) })

@@ -45,6 +45,9 @@ var longStory = Label("long")
 // startsFirst marks the slowest containers, so that no process begins one when the other processes are almost done.
 const startsFirst = SpecPriority(1)
 
+// integrations are the values of the shared installation. A spec that resets the values has to set them again.
+const integrations = "argoRollouts.enabled=true,secretsStoreCSI.enabled=true"
+
 // bed is the testbed of the suite, k8s an administrator's client to it.
 var (
 	bed *testbed.Testbed
@@ -68,7 +71,7 @@ var _ = BeforeSuite(func(ctx context.Context) {
 	DeferCleanup(stopTestbed)
 
 	helm(ctx, "install", "kick", "../../charts/kick", "--namespace", kickNamespace, "--create-namespace",
-		"--set", "argoRollouts.enabled=true,secretsStoreCSI.enabled=true", "--wait", "--timeout", "3m")
+		"--set", integrations, "--wait", "--timeout", "3m")
 }, NodeTimeout(15*time.Minute))
 
 // startTestbed starts a control plane and points bed and k8s at it.
