@@ -73,7 +73,7 @@ func TestARestartOfAFormerLeaderIsAnnouncedThoughAnotherChangeCame(t *testing.T)
 	for range 3 {
 		s.decide("web")
 		kicked += s.kicked()
-		s.pass(time.Second)
+		s.pass(10 * time.Second)
 	}
 	if kicked != 2 {
 		t.Errorf("%d events of 2 restarts", kicked)
@@ -174,5 +174,27 @@ func TestARestartWhoseStampIsPutBackIsAnnouncedOnce(t *testing.T) {
 	}
 	if kicked, counted := s.kicked(), s.restarts()[report.OutcomeStamped]; kicked != 1 || counted != 1 {
 		t.Errorf("one restart is told %d times and counted %v times", kicked, counted)
+	}
+}
+
+func TestAQuickRolloutCostsNoStatusOfItsOwn(t *testing.T) {
+	s := newShop(t, 0, "web")
+	s.change()
+	s.pass(time.Minute)
+	s.decide("web")
+	stampedAt, web := s.clock.Now(), s.deployment("web")
+	web.Generation++
+	s.must(s.client.Update(t.Context(), web))
+	if s.pass(time.Second); s.decide("web") != v1alpha1.ReasonStamping {
+		t.Fatalf("a second after the stamp: %s", s.decide("web"))
+	}
+	s.rollOut("web")
+	web.Status.ObservedGeneration = web.Generation
+	s.must(s.client.Status().Update(t.Context(), web))
+	if got := s.decide("web"); got != v1alpha1.ReasonSucceeded || s.kicked() != 1 {
+		t.Fatalf("after the rollout: %s, and it has to be announced once", got)
+	}
+	if began := get(s, "deployment-web", &v1alpha1.KickRequest{}).Status.CurrentRollout.StartedAt; !began.Time.Equal(stampedAt) {
+		t.Errorf("the rollout began at %s, want the time of the stamp, %s", began, stampedAt)
 	}
 }

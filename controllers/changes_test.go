@@ -1,7 +1,6 @@
 package controllers
 
 import (
-	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -165,17 +164,24 @@ func TestAFloodOfMetadataCostsAboutAReadASecond(t *testing.T) {
 	}
 }
 
-func TestConsumersAreQueuedLaterWhileManySourcesWait(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newShop(t, 0, "web")
-		s.clock.SetTime(shopOpens.Add(time.Second)) // The Secret is a second old.
-		sources, workloads, began := queueOf(s, s.Changes), queueOf(s, s.Restarts), time.Now()
-		for i := range 10 {
-			sources.Add(secretKey(strconv.Itoa(i)))
-		}
+func TestAChangeIsPendingOnlyWhileAConsumerLacksItsRequest(t *testing.T) {
+	s := newShop(t, 0, "web")
+	stored := func() bool {
+		s.lead(0)
+		s.must(s.Ledger.Load(t.Context()))
+		return s.Ledger.Get(db).Pending
+	}
+	rewrite := func(value string) {
+		s.pass(time.Minute)
+		s.write("person", content(value))
 		s.must(s.observe(db))
-		if workloads.Get(); time.Since(began) != 3*time.Second {
-			t.Errorf("behind ten sources the consumer is queued after %s, want 3s", time.Since(began))
-		}
-	})
+	}
+	if rewrite("1"); !stored() {
+		t.Error("without a request the change has to be on record as pending")
+	}
+	s.must(s.observe(db), s.Ledger.Flush(t.Context()))
+	woken := queueOf(s, s.Restarts)
+	if rewrite("2"); woken.Len() != 1 || stored() {
+		t.Errorf("with a request: %d workloads are queued, pending is %t", woken.Len(), stored())
+	}
 }

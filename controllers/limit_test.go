@@ -98,6 +98,7 @@ func TestARestartThatLeavesAPolicyMakesRoomUnderIt(t *testing.T) {
 	s.must(s.client.Update(t.Context(), first))
 	first.Status.UpdatedReplicas = 0
 	s.must(s.client.Status().Update(t.Context(), first))
+	s.pass(10 * time.Second)
 	if got := s.decide("first"); got != v1alpha1.ReasonRollingOut {
 		t.Fatalf("the first one: %s", got)
 	}

@@ -160,7 +160,7 @@ const (
 	// ReasonPaused (WaitingForRollout): the Deployment is paused; KICK waits for its resume.
 	ReasonPaused = "Paused"
 
-	// ReasonStamping (Executing): the restart is decided and about to be written to the Pod template.
+	// ReasonStamping (Executing): the restart is decided, and its stamp is about to be written or is a few seconds old.
 	ReasonStamping = "Stamping"
 	// ReasonRollingOut (Executing): the stamp is on the template, the workload controller replaces the Pods.
 	ReasonRollingOut = "RollingOut"

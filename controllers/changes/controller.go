@@ -82,7 +82,7 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 	if err != nil || len(consumers) == 0 {
 		return ctrl.Result{}, err // A source without managed consumers is never read.
 	}
-	record, err := c.observe(ctx, key, metadata)
+	record, err := c.observe(ctx, key, metadata, consumers)
 	if err != nil || record == nil || !record.Pending {
 		return ctrl.Result{}, err
 	}
@@ -149,7 +149,9 @@ func (c *Controller) canCompare(record *observation.Record) bool {
 }
 
 // observe brings the record of a source up to date. It returns nil if the source is gone.
-func (c *Controller) observe(ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata) (*observation.Record, error) {
+func (c *Controller) observe(
+	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, consumers []facts.Consumer,
+) (*observation.Record, error) {
 	if c.Ledger.Get(key) == nil {
 		if err := c.takeBaselines(ctx, key); err != nil {
 			return nil, err
@@ -166,13 +168,28 @@ func (c *Controller) observe(ctx context.Context, key source.Key, metadata *meta
 	c.restless.note(key, result)
 	if result != observation.NoChange && result != observation.MetaOnly || record.CertificateUnread() {
 		ctrl.LoggerFrom(ctx).Info("observed a source", "result", result, "changedAt", next.ChangedAt)
-		return next, c.Ledger.Put(ctx, key, record, *next)
+		return next, c.store(ctx, key, record, next, consumers)
 	}
 	c.Ledger.Note(key, *record, *next)
 	if c.Now().Sub(next.ChangedAt) < 2*calm {
 		c.Restarts.WakeConsumers(ctx, key) // A restart for the recent change may be waiting for this read.
 	}
 	return next, nil
+}
+
+// store puts a change on record. The pending mark only says that consumers may lack their requests, and clearing it costs a second
+// write. Consumers that have requests need no mark, because every new leader compares each request with the ledger.
+func (c *Controller) store(ctx context.Context, key source.Key, before, next *observation.Record, consumers []facts.Consumer) error {
+	if !next.Pending || !c.Restarts.Requested(ctx, consumers) {
+		return c.Ledger.Put(ctx, key, before, *next)
+	}
+	next.Pending = false
+	if err := c.Ledger.Put(ctx, key, before, *next); err != nil {
+		return err
+	}
+	c.Restarts.Wake(c.Restarts.ReserveForDegraded(consumers)...)
+	c.Restarts.WakeConsumers(ctx, key)
+	return nil
 }
 
 // read compares the content of a source with its record, nil for none. The next record is nil if the source is gone or unreadable.
@@ -197,13 +214,13 @@ func (c *Controller) read(
 func (c *Controller) deliver(
 	ctx context.Context, key source.Key, metadata *metav1.PartialObjectMetadata, record *observation.Record, consumers []facts.Consumer,
 ) error {
-	errs, delay := make([]error, len(consumers)), burstDelay(c.Backlog(), c.Now().Sub(record.ChangedAt))
+	errs := make([]error, len(consumers))
 	defer c.Restarts.Wake(c.Restarts.ReserveForDegraded(consumers)...)
 	workqueue.ParallelizeUntil(ctx, min(fanOut, c.Workers), len(consumers), func(i int) {
 		target := consumers[i].Workload
 		reference := target.Reference(key.Source)
 		if changedAt, _ := facts.ChangeFor(consumers[i].Scope, reference, metadata, record); changedAt.Equal(record.ChangedAt) {
-			errs[i] = c.Restarts.Ensure(ctx, target, delay)
+			errs[i] = c.Restarts.Ensure(ctx, target)
 		} else {
 			c.Restarts.Wake(target.Key) // It reads other keys. An earlier change of those may still be undelivered.
 		}

@@ -82,11 +82,3 @@ func (w *Waker[K]) WakeAfter(delay time.Duration, keys ...K) {
 		}
 	}
 }
-
-// Backlog counts the keys that wait for a worker.
-func (w *Waker[K]) Backlog() int {
-	if queue := w.queue.Load(); queue != nil {
-		return (*queue).Len()
-	}
-	return 0
-}

@@ -129,6 +129,9 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	}
 
 	known := c.memory.recall(key)
+	if pause := known.notes.attempts.respite(target, present, c.Clock.Now()); pause > 0 {
+		return followRollout(pause), nil
+	}
 	p := &pass{Controller: c, gathering: c.Gatherer.Begin(target), attempts: known.notes.attempts}
 	p.gathering.Sighting, p.gathering.Notes = known.sighting, known.notes.gathered
 	defer c.memory.update(key, func(r *remembered) { r.notes = notes{p.gathering.Notes, p.attempts} })
@@ -150,7 +153,7 @@ func (p *pass) requestIfStale(ctx context.Context) error {
 	for {
 		switch found := assess.Of(nil, &g.Facts, p.Settings.TTL, p.Clock.Now()); {
 		case !found.Stage.Ended(), rotatedMidway(&g.Facts):
-			return p.Ensure(ctx, g.Workload, 0)
+			return p.Ensure(ctx, g.Workload)
 		case found.Need == assess.NeedNothing:
 			g.Note(found.Found)
 			return nil
@@ -213,7 +216,7 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 // decide asks the core for the next step and supplies the facts that the core asks for. It also returns the time of the decision.
 func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
 	g := p.gathering
-	g.Facts.Issued, g.Facts.Denied = p.attempts.issued, p.attempts.denied
+	g.Facts.Issued, g.Facts.IssuedAt, g.Facts.Denied = p.attempts.issued, p.attempts.issuedAt, p.attempts.denied
 	if err := p.Clock.Confirm(ctx); err != nil {
 		return step, now, fmt.Errorf("ask the API server for the time: %w", err)
 	}
@@ -263,11 +266,12 @@ func (p *pass) stamp(ctx context.Context, step request.Step) (ctrl.Result, error
 	switch err := p.workloads.Stamp(ctx, target, step.Stamp); {
 	case err == nil:
 		p.attempts.issued, p.attempts.denied = step.Stamp, assess.Denial{}
+		p.attempts.issuedAt, p.attempts.issuedOver = p.Clock.Now(), target.Generation()
 		if latest := step.Status.LatestObservedDependencyChange; latest != nil {
 			p.Metrics.Stamped(p.Clock.Now().Sub(latest.Time))
 		}
 		ctrl.LoggerFrom(ctx).Info("restarted the workload", "stamp", step.Stamp)
-		return followRollout(p.gathering.Facts.Scope.RolloutDeadline()), nil
+		return followRollout(firstLook), nil
 	case refused(err):
 		p.attempts.denied = assess.Denial{Stamp: step.Stamp, Message: err.Error(), Until: p.Clock.Now().Add(denialPause)}
 		p.Metrics.Restarted(target.Key.Kind, report.OutcomeDenied)

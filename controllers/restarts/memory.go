@@ -2,6 +2,7 @@ package restarts
 
 import (
 	"sync"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -41,8 +42,11 @@ type attempts struct {
 	request types.UID
 	// decided is the last stamp that this process put on record, and issued the last one that it wrote to the template.
 	decided, issued string
-	denied          assess.Denial
-	waits           report.History
+	// issuedAt is the time of that write, and issuedOver the generation of the workload before it.
+	issuedAt   time.Time
+	issuedOver int64
+	denied     assess.Denial
+	waits      report.History
 }
 
 func (m *memory) recall(key workload.Key) remembered {

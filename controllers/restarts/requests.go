@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"time"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
 )
@@ -22,9 +23,9 @@ import (
 // concurrentCreations is how many workloads can get their request at the same time.
 const concurrentCreations = 64
 
-// Ensure gives a workload its request. If the request exists, it queues the workload after the delay. That needs no write: the
-// ledger holds the change, and every new leader looks at all workloads.
-func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, delay time.Duration) (err error) {
+// Ensure gives a workload its request. If the request exists, it queues the workload. That needs no write: the ledger holds the change,
+// and every new leader looks at all workloads.
+func (c *Controller) Ensure(ctx context.Context, target *workload.Workload) (err error) {
 	c.creating.LockKey(target.Key.String())
 	defer func() { err = errors.Join(err, c.creating.UnlockKey(target.Key.String())) }()
 	present, err := c.requestOf(ctx, target)
@@ -32,7 +33,7 @@ func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, dela
 		return err
 	}
 	if present != nil {
-		c.WakeAfter(delay, target.Key)
+		c.Wake(target.Key)
 		return nil
 	}
 	created := newRequest(target)
@@ -41,6 +42,14 @@ func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, dela
 	}
 	c.wrote(created)
 	return nil
+}
+
+// Requested reports whether each of the consumers is known to have its request.
+func (c *Controller) Requested(ctx context.Context, consumers []facts.Consumer) bool {
+	return !slices.ContainsFunc(consumers, func(consumer facts.Consumer) bool {
+		present, _ := c.latest(ctx, consumer.Workload.Key)
+		return present == nil || present.Spec.TargetRef.UID != consumer.Workload.UID()
+	})
 }
 
 func newRequest(target *workload.Workload) *v1alpha1.KickRequest {

@@ -160,7 +160,9 @@ func (s *slots) position(key workload.Key) int {
 
 // next lists the waiting workloads that may have a slot now, and the usage once they have it. The caller holds the lock.
 func (s *slots) next() (chosen []workload.Key, use *gate.Usage) {
-	use = s.usage()
+	if use = s.usage(); s.limit > 0 && use.Total() >= s.limit {
+		return nil, use
+	}
 	for _, urgent := range []bool{true, false} {
 		queues := map[string][]waiter{}
 		for _, w := range s.waiting {

@@ -74,7 +74,8 @@ type Facts struct {
 
 	// Issued is the stamp that this process has written to the template, if any. It tells a stamp that was removed
 	// from one that was never written.
-	Issued string
+	Issued   string
+	IssuedAt time.Time
 	// Denied is the API server's last refusal of the stamp, the zero value for none.
 	Denied Denial
 }

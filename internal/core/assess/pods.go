@@ -105,7 +105,7 @@ func carried(s *subject, changes freshness.Changes, ending Ending) Assessment {
 	switch {
 	case len(a.Leaving.Pods) > 0:
 		a.Situation = Draining
-	case ending.Restarted() && !evidence.RevisionRead:
+	case ending.Restarted() && !evidence.RevisionRead && evidence.RevisionName() == "":
 		return s.needs(NeedRevision) // The request records its name.
 	default:
 		a.Found = freshFinding(s)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
@@ -139,6 +140,9 @@ func (s subject) begun() *subject {
 	if resumed := !s.Rollout.Paused && s.wasPaused(); !s.Restart.Issued || taken || resumed {
 		restart := *s.Restart
 		restart.Issued, restart.StartedAt = true, metav1.NewMicroTime(s.now)
+		if !s.Restart.Issued && restart.Stamp == s.facts.Issued && !taken && !resumed {
+			restart.StartedAt = metav1.NewMicroTime(instant.Earliest(s.now, s.facts.IssuedAt))
+		}
 		s.Restart, s.Progress = &restart, Progress{}
 	}
 	return &s

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -15,8 +16,10 @@ import (
 
 // Pod is the evidence of one Pod that runs, or is going to. Its times are whole seconds on the API server's clock.
 type Pod struct {
-	Name      string
-	CreatedAt time.Time
+	Name string
+	// ReplicaSet names its controller, empty for another kind.
+	ReplicaSet string
+	CreatedAt  time.Time
 	// ArrivedAt is when the Pod came to its node, zero while it has none. The kubelet read its sources later.
 	ArrivedAt time.Time
 	// LeavesSince and LeavesBy bound the grace period of a terminating Pod, and are zero for other Pods. The Pod keeps its old
@@ -43,6 +46,9 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 		Fetches: deps.Fetches(&pod.Spec), Failing: fails(pod),
 	}
 	evidence.Unready, evidence.Place = pod.DeletionTimestamp == nil && !rollout.Ready(pod), rollout.LastingPlace(pod)
+	if controller := metav1.GetControllerOfNoCopy(pod); controller != nil && controller.Kind == "ReplicaSet" {
+		evidence.ReplicaSet = controller.Name
+	}
 	evidence.Runs = runsOf(pod, evidence.ArrivedAt)
 	if pod.DeletionTimestamp != nil {
 		evidence.LeavesBy = pod.DeletionTimestamp.Time

@@ -38,3 +38,22 @@ func (e Evidence) remade() bool {
 		return !pod.leaves() && pod.CreatedAt.Before(e.Revision.CreatedAt)
 	})
 }
+
+// RevisionName names the present revision, empty if the evidence does not show it. It proves nothing. The staying Pods of a complete
+// rollout name their ReplicaSet, which saves looking that up.
+func (e Evidence) RevisionName() string {
+	if e.Revision != nil {
+		return e.Revision.Name
+	}
+	names := map[string]bool{}
+	name := e.Rollout.Revision
+	for _, pod := range e.Pods {
+		if !pod.leaves() && pod.ReplicaSet != "" {
+			name, names[pod.ReplicaSet] = pod.ReplicaSet, true
+		}
+	}
+	if !e.Rollout.Complete || len(names) > 1 {
+		return ""
+	}
+	return name
+}

@@ -58,8 +58,8 @@ func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Ro
 	}
 	cover(restart, d.Changes.And(stored.Coverage(restart).Changes))
 	restart.SilentNodes = d.Except.SilentNodes[:min(len(d.Except.SilentNodes), maxSilentNodes)]
-	if revision := d.facts.Evidence.Revision; revision != nil && !failed {
-		restart.Revision = revision.Name
+	if revision := d.facts.Evidence.RevisionName(); revision != "" && !failed {
+		restart.Revision = revision
 	}
 	return restart
 }
