@@ -4,8 +4,8 @@
 // The way from a change to its stamp:
 //
 //  1. A watch sees a new version of a Secret or ConfigMap and queues the source (changes/watches.go).
-//  2. The source is read, and new content goes into the ledger as a pending change (changes/controller.go).
-//  3. Each consumer gets its KickRequest; then the change is no longer pending (restarts/requests.go).
+//  2. The source is read, and new content goes into the ledger as a change (changes/controller.go).
+//  3. Each consumer gets its KickRequest; until then the change is marked as pending (restarts/requests.go).
 //  4. The workload's key enters a queue, which hands a key to one worker at a time (queue/loop.go).
 //  5. The worker begins a pass with the workload, its request and the notes of the last pass (restarts/controller.go).
 //  6. The pass gathers facts: from caches first, from the API server on demand (internal/cluster/facts/gathering.go).

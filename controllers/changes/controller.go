@@ -1,5 +1,5 @@
-// Package changes turns writes to Secrets and ConfigMaps into dated changes. It records a change as pending, gives every consumer its
-// request, and then clears the mark. A crash at any point repeats the delivery with the same date.
+// Package changes turns writes to Secrets and ConfigMaps into dated changes. It records a change, marked as pending until every
+// consumer has its request. A crash at any point repeats the delivery with the same date.
 package changes
 
 import (
