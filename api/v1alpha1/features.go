@@ -6,12 +6,16 @@ const ConditionIntegrationsAvailable = "IntegrationsAvailable"
 
 // Reasons of the condition IntegrationsAvailable.
 const (
-	// ReasonAvailable: KICK watches the kinds that the policy asks for.
+	// ReasonAvailable (IntegrationsAvailable): KICK watches the kinds that the policy asks for.
+	// Do: Nothing.
 	ReasonAvailable = "Available"
-	// ReasonNotInstalled: the API server does not serve such a kind.
+	// ReasonNotInstalled (IntegrationsAvailable): the API server does not serve such a kind. Ready shows this reason too, and stays True.
+	// Do: Install Argo Rollouts or the CSI driver, or take the kind out of the policy.
 	ReasonNotInstalled = "NotInstalled"
-	// ReasonRightsMissing: KICK may not watch such a kind; the message names the chart value that grants the rights.
+	// ReasonRightsMissing (IntegrationsAvailable): KICK may not watch such a kind. Ready shows this reason too, and stays True.
+	// Do: Set the chart value that the message names.
 	ReasonRightsMissing = "RightsMissing"
-	// ReasonDiscovering: the API server has not answered yet.
+	// ReasonDiscovering (IntegrationsAvailable): the API server has not answered yet. This ends by itself.
+	// Do: Nothing.
 	ReasonDiscovering = "Discovering"
 )

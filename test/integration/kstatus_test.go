@@ -129,9 +129,11 @@ func TestTheTableOfStatesIsComplete(t *testing.T) {
 	for _, reason := range otherReasons {
 		reasons[reason] = true
 	}
-	for name, value := range constants(t, "../../api/v1alpha1/conditions.go", "Reason") {
-		if !reasons[value] {
-			t.Errorf("%s is missing: say what kstatus makes of it", name)
+	for _, file := range []string{"conditions.go", "request_reasons.go"} {
+		for name, value := range constants(t, "../../api/v1alpha1/"+file, "Reason") {
+			if !reasons[value] {
+				t.Errorf("%s is missing: say what kstatus makes of it", name)
+			}
 		}
 	}
 	for name, value := range constants(t, "../../api/v1alpha1/kickrequest_types.go", "Phase") {

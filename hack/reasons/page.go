@@ -1,0 +1,113 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+const head = `<!-- Generated from the comments of the reasons in api/v1alpha1 by "make generate"; DO NOT EDIT. -->
+# Why does it wait?
+
+Look up the column REASON of ~kubectl get kickrequests~, ~kickpolicies~, ~clusterkickpolicies~ or ~kicknotifications~ here.
+The message of the object's condition names the particulars. A request shows the first thing that holds it;
+~kubectl kick explain deployment/NAME~ shows all of them.
+
+- **Stalled** is the request's condition of that name. *Yes* marks a fault that a person has to mend. With *no*, the wait ends by itself,
+  or when somebody lifts a hold or finishes a step: the column **Ends** says which.
+- **To override** is to run [~kubectl kick restart --override~](kubectl-kick.md#restart-ask-for-a-restart), which needs a right of its own.
+`
+
+// section is the table of one place.
+type section struct {
+	place string
+	// phase is empty if the place is no phase of a request.
+	phase v1alpha1.Phase
+	// chapter begins a new part of the page, and intro stands before the table.
+	chapter, heading, intro string
+}
+
+func ofPhase(chapter string, phase v1alpha1.Phase, intro string) section {
+	return section{place: string(phase), phase: phase, chapter: chapter, heading: string(phase), intro: intro}
+}
+
+func ofCondition(condition string) section { return section{place: condition, heading: condition} }
+
+var sections = []section{
+	ofPhase("Requests that wait", v1alpha1.PhasePending, ""),
+	ofPhase("", v1alpha1.PhaseWaitingForGate, ""),
+	ofPhase("", v1alpha1.PhaseWaitingForOwner, "The *owner* is the Argo CD Application, or the Flux object, that deploys the workload."),
+	ofPhase("", v1alpha1.PhaseWaitingForApplicationSync, ""),
+	ofPhase("", v1alpha1.PhaseWaitingForRollout, ""),
+	ofPhase("Requests that restart", v1alpha1.PhaseExecuting,
+		"The *stamp* is the annotation `restartedAt` on the Pod template, or `spec.restartAt` of an Argo Rollout."),
+	ofPhase("Requests that have ended", v1alpha1.PhaseSucceeded, ""),
+	ofPhase("", v1alpha1.PhaseNoLongerRequired, ""),
+	ofPhase("", v1alpha1.PhaseFailed, "KICK does not repeat a failed restart. A new change, or a restart by hand, opens the request again."),
+	{place: "Policy", chapter: "Policies", heading: v1alpha1.ConditionReady, intro: "Each heading here is a condition of a policy."},
+	ofCondition(v1alpha1.ConditionSelectorsMatch),
+	ofCondition(v1alpha1.ConditionScopeExclusive),
+	ofCondition(v1alpha1.ConditionScheduleCurrent),
+	ofCondition(v1alpha1.ConditionIntegrationsAvailable),
+	{place: "Notification", chapter: "Notifications", intro: "Restarts never wait for a notification."},
+}
+
+// open reports whether the place is a phase in which a request has not ended.
+func (s section) open() bool { return s.phase != "" && !s.phase.Terminal() }
+
+func page(entries []entry) string {
+	var text strings.Builder
+	text.WriteString(strings.ReplaceAll(head, "~", "`"))
+	for _, s := range sections {
+		for _, line := range [][2]string{{"## ", s.chapter}, {"### ", s.heading}, {"", s.intro}} {
+			if line[1] != "" {
+				fmt.Fprintf(&text, "\n%s%s\n", line[0], line[1])
+			}
+		}
+		titles := s.row("Reason", "Meaning", "Stalled", "Ends", "What to do")
+		fmt.Fprintf(&text, "\n%s%s|\n", titles, strings.Repeat("|---", strings.Count(titles, "|")-1))
+		for _, e := range entries {
+			if e.place == s.place {
+				text.WriteString(s.row("`"+e.reason+"`", capital(e.meaning), stalled(s.phase, e.reason), e.ends, e.advice))
+			}
+		}
+	}
+	return text.String()
+}
+
+var inCell = strings.NewReplacer("\n", " ", "|", `\|`)
+
+// row leaves out the columns that the place does not have.
+func (s section) row(reason, meaning, stalled, ends, advice string) string {
+	cells := []string{reason, meaning}
+	if s.phase != "" {
+		cells = append(cells, stalled)
+	}
+	if s.open() {
+		cells = append(cells, ends)
+	}
+	cells = append(cells, advice)
+	for i, cell := range cells {
+		cells[i] = inCell.Replace(cell)
+	}
+	return "| " + strings.Join(cells, " | ") + " |\n"
+}
+
+// stalled asks the code that writes the conditions of a request.
+func stalled(phase v1alpha1.Phase, reason string) string {
+	if meta.IsStatusConditionTrue(stored.Conditions(phase, reason), v1alpha1.ConditionStalled) {
+		return "**yes**"
+	}
+	return "no"
+}
+
+func capital(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	return string(unicode.ToUpper(first)) + text[size:]
+}
