@@ -89,6 +89,22 @@ clean: down ## Stop the testbed and remove the build output, except the shared c
 	rm -rf bin dist .testbed .testbed-demo
 	@echo "Other clones use $(CACHE), too: it stays."
 
+##@ Install
+
+KICK_NAMESPACE ?= kick-system
+# HELM_FLAGS go to `helm upgrade`, such as '--set replicas=3' or '-f values.yaml'.
+HELM_FLAGS ?=
+# Only an IMAGE that the user has set is pushed to.
+CHOSEN_IMAGE = $(if $(filter command environment,$(origin IMAGE)),$(IMAGE))
+
+.PHONY: install
+install: ## Build KICK and install it in the cluster of the present context (IMAGE=registry/repository, HELM_FLAGS=…, KICK_NAMESPACE=…)
+	@GOGC=400 go run ./hack/install -version '$(VERSION)' -image '$(CHOSEN_IMAGE)' -namespace '$(KICK_NAMESPACE)' -- $(HELM_FLAGS)
+
+.PHONY: uninstall
+uninstall: ## Remove KICK from the cluster of the present context, except its CRDs and records (KICK_NAMESPACE=…)
+	@go run ./hack/install -uninstall -namespace '$(KICK_NAMESPACE)'
+
 ##@ Generate and check
 
 # The packages that may carry markers: types, rights and webhooks.
@@ -276,20 +292,14 @@ test-faults: bin/manager-faults bin/testbed ## Take a small sample of the faults
 bin/manager-faults:
 	go build -ldflags "-s -w" -tags wrongclock,$(TAGS) -o $@ ./cmd/manager
 
-# This target needs Chromium (KICK_TEST_BROWSER=path). It installs Debian's package if it can. Without a browser the tests
-# skip and say so.
+# This target needs Chromium or Chrome, on the PATH or in KICK_TEST_BROWSER. Without a browser the tests skip and say what to install.
 .PHONY: pictures
 pictures: ## Look at the drawings and pages of the plugin in a browser, in light and dark (leaves test/pictures/artefacts)
-	@if [ -z "$${KICK_TEST_BROWSER:-}" ] && ! command -v chromium chromium-browser google-chrome google-chrome-stable chrome >/dev/null \
-	  && [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
-	  echo "Installing Debian's package chromium"; \
-	  { apt-get update && apt-get install --yes --no-install-recommends chromium; } >/dev/null || echo "It could not be installed."; \
-	fi
 	rm -rf test/pictures/artefacts
 	cd test/pictures && go test -count=1 -timeout 20m -v ./... | grep -v '^=== '
 
 .PHONY: newcomer
-newcomer: ## Clone the last commit and follow the README and the quickstart, without and with cert-manager
+newcomer: ## Clone the last commit and follow the README and the quickstart on a real node, as root on Linux
 	test/newcomer.sh
 
 .PHONY: bench
@@ -321,6 +331,8 @@ demo: ## Boot a control plane, install KICK, change a Secret, prove exactly one 
 
 UP = bin/testbed up --dir .testbed $(if $(filter 0,$(CERT_MANAGER)),,--cert-manager)
 INSTALL = bin/testbed helm --dir .testbed -- upgrade --install --namespace kick-system --create-namespace --wait kick
+# The manager plays the image that the chart asks for, whatever IMAGE says.
+CHART_IMAGE = $(shell awk '$$1 == "repository:" { print $$2; exit }' charts/kick/values.yaml)
 
 .PHONY: up
 up: build bin/testbed ## Start a control plane with KICK and leave it running (KICK=0, CERT_MANAGER=0: without it; KUBERNETES=1.30; NODE=real)
@@ -332,7 +344,7 @@ ifneq ($(KICK),0)
 	$(INSTALL) bin/release/kick-*.tgz
 endif
 else
-	$(UP) --image $(IMAGE)=$(abspath bin/manager)
+	$(UP) --image $(CHART_IMAGE)=$(abspath bin/manager)
 ifneq ($(KICK),0)
 	$(INSTALL) charts/kick
 endif

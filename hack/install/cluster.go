@@ -1,0 +1,58 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+)
+
+// cluster is where the present context leads.
+type cluster struct {
+	context string
+	// name is that of the cluster in the kubeconfig. It stays when a user renames the context.
+	name   string
+	access *rest.Config
+}
+
+// presentCluster needs a context. It never falls back to localhost or to the cluster of the Pod that it runs in.
+func presentCluster() (cluster, error) {
+	config, err := clientcmd.NewDefaultClientConfigLoadingRules().Load()
+	if err != nil {
+		return cluster{}, fmt.Errorf("read the kubeconfig: %w", err)
+	}
+	present := config.Contexts[config.CurrentContext]
+	if present == nil {
+		return cluster{}, errors.New("there is no present context: set KUBECONFIG, or run `kubectl config use-context NAME`. " +
+			"`make demo` needs no cluster")
+	}
+	access, err := clientcmd.NewNonInteractiveClientConfig(*config, config.CurrentContext, &clientcmd.ConfigOverrides{}, nil).ClientConfig()
+	if err != nil {
+		return cluster{}, fmt.Errorf("context %s of the kubeconfig: %w", config.CurrentContext, err)
+	}
+	access.Timeout = time.Minute
+	return cluster{context: config.CurrentContext, name: present.Cluster, access: access}, nil
+}
+
+// nodes returns none to a user who may not list them.
+func (c cluster) nodes(ctx context.Context) ([]corev1.Node, error) {
+	client, err := typedcorev1.NewForConfig(c.access)
+	if err != nil {
+		return nil, fmt.Errorf("context %s of the kubeconfig: %w", c.context, err)
+	}
+	list, err := client.Nodes().List(ctx, metav1.ListOptions{})
+	if apierrors.IsForbidden(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list the nodes of context %s: %w", c.context, err)
+	}
+	return list.Items, nil
+}

@@ -1,0 +1,32 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// checkHelmFlags refuses flags that would install somewhere else than announced.
+func checkHelmFlags(flags []string) error {
+	for _, flag := range flags {
+		switch name, _, _ := strings.Cut(flag, "="); {
+		case strings.HasPrefix(name, "--kube"):
+			return fmt.Errorf("HELM_FLAGS: %s is not possible here: choose the cluster with KUBECONFIG or `kubectl config use-context`", name)
+		case name == "--namespace" || strings.HasPrefix(name, "-n"):
+			return fmt.Errorf("HELM_FLAGS: %s is not possible here: set KICK_NAMESPACE", name)
+		}
+	}
+	return nil
+}
+
+// upgradeArguments keep the values of earlier runs. The image comes last, so that no earlier or passed value keeps old code running.
+func (in installer) upgradeArguments(context, chart string, way route, tag string) []string {
+	image := "image.repository=" + way.repository + ",image.tag=" + tag + ",image.digest="
+	if way.loader != nil {
+		image += ",image.pullPolicy=IfNotPresent" // No registry has a loaded image.
+	}
+	return slices.Concat([]string{
+		"upgrade", "--install", releaseName, chart, "--kube-context", context, "--namespace", in.namespace, "--create-namespace",
+		"--reset-then-reuse-values", "--wait",
+	}, in.helmFlags, []string{"--set-string", image})
+}

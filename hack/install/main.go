@@ -1,0 +1,172 @@
+// Command install takes KICK from a checkout to the cluster of the present context, and removes it again. It runs in the root of the
+// checkout, for `make install` and `make uninstall`. Arguments after the flags go to `helm upgrade`.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+func main() {
+	in := installer{out: os.Stdout}
+	flag.StringVar(&in.version, "version", "dev", "version to stamp")
+	flag.StringVar(&in.image, "image", "", "registry/repository to push to; kind, k3d and minikube need none")
+	flag.StringVar(&in.namespace, "namespace", "kick-system", "namespace of the release")
+	uninstall := flag.Bool("uninstall", false, "remove the release")
+	flag.Parse()
+	in.helmFlags = flag.Args()
+	do := in.install
+	if *uninstall {
+		do = in.uninstall
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	err := do(ctx)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "error:", err)
+		os.Exit(1)
+	}
+}
+
+const (
+	releaseName = "kick"
+	helm        = "bin/helm"
+	plugin      = "bin/kubectl-kick"
+	// built holds the images and the packaged chart.
+	built = "bin/install"
+)
+
+// installer holds what the user has asked for.
+type installer struct {
+	version, image, namespace string
+	helmFlags                 []string
+	out                       io.Writer
+}
+
+// install decides everything before it builds, so that a user who has to set something learns it at once.
+func (in installer) install(ctx context.Context) error {
+	if err := checkHelmFlags(in.helmFlags); err != nil {
+		return err
+	}
+	target, err := in.announce()
+	if err != nil {
+		return err
+	}
+	nodes, err := target.nodes(ctx)
+	if err != nil {
+		return err
+	}
+	way, err := chooseRoute(target, nodes, in.image)
+	if err != nil {
+		return err
+	}
+	in.say("Image:     %s", way)
+	if len(way.unsupported) > 0 {
+		in.say("Warning: KICK does not run on %s. Keep it off these nodes with the chart's nodeSelector.", strings.Join(way.unsupported, ", "))
+	}
+	if err := way.checkLoader(); err != nil {
+		return err
+	}
+	chart, err := in.build(ctx, way)
+	if err != nil {
+		return err
+	}
+	tag, err := in.deliver(ctx, way)
+	if err != nil {
+		return err
+	}
+	in.say("\nInstalling the chart, and waiting for its Pods")
+	if err := in.run(ctx, helm, in.upgradeArguments(target.context, chart, way, tag)...); err != nil {
+		return fmt.Errorf("%w\nIf the Pods did not become ready, `kubectl describe pods -n %s` says why. A private registry needs "+
+			"a pull secret there, and HELM_FLAGS='--set imagePullSecrets[0].name=NAME'", err, in.namespace)
+	}
+	return in.examine(ctx, target)
+}
+
+// announce finds the cluster and names it.
+func (in installer) announce() (cluster, error) {
+	target, err := presentCluster()
+	if err == nil {
+		in.say("Context:   %s\nServer:    %s\nNamespace: %s", target.context, target.access.Host, in.namespace)
+	}
+	return target, err
+}
+
+// build returns the path of the packaged chart.
+func (in installer) build(ctx context.Context, way route) (string, error) {
+	in.say("\nBuilding KICK and Helm, which takes some minutes the first time")
+	if err := in.run(ctx, "make", "build", helm, "VERSION="+in.version); err != nil {
+		return "", err
+	}
+	err := in.run(ctx, "go", "run", "./hack/release", "-trial", "-version", in.version, "-platforms", way.platforms(), "-helm", helm,
+		"-out", built)
+	if err != nil {
+		return "", err
+	}
+	charts, _ := filepath.Glob(filepath.Join(built, "kick-*.tgz")) // The pattern is valid.
+	if len(charts) != 1 {
+		return "", fmt.Errorf("the build has left %d charts in %s instead of one", len(charts), built)
+	}
+	return charts[0], nil
+}
+
+// examine runs the doctor. The advice on the PATH comes also after a problem, whose remedy may need the plugin.
+func (in installer) examine(ctx context.Context, target cluster) error {
+	in.say("\nkubectl kick doctor")
+	found := in.run(ctx, plugin, "doctor", "--context", target.context, "--kick-namespace", in.namespace)
+	in.say("\nTo use `kubectl kick`, put the plugin on your PATH:\n  export PATH=\"$PWD/bin:$PATH\"")
+	if found != nil {
+		return fmt.Errorf("KICK is installed, but the doctor is not content: %w", found)
+	}
+	return nil
+}
+
+func (in installer) uninstall(ctx context.Context) error {
+	target, err := in.announce()
+	if err != nil {
+		return err
+	}
+	if err := in.run(ctx, "make", helm); err != nil {
+		return err
+	}
+	err = in.run(ctx, helm, "uninstall", releaseName, "--kube-context", target.context, "--namespace", in.namespace,
+		"--ignore-not-found", "--wait")
+	if err != nil {
+		return err
+	}
+	in.say(whatStays, in.namespace)
+	return nil
+}
+
+const whatStays = `
+Namespace %[1]s has no release of KICK now. What an installation leaves behind stays, so that the next one continues from there:
+the CRDs with all policies, requests, notifications and ledgers, and the fingerprint key, the certificates and the Lease.
+To remove these too, unless another release of KICK uses the CRDs:
+  kubectl delete crd {clusterkickpolicies,kickpolicies,kickrequests,kickledgers,kicknotifications}.kick.dev
+  kubectl delete namespace %[1]s   # with everything else in it`
+
+func (in installer) say(format string, arguments ...any) {
+	_, _ = fmt.Fprintf(in.out, format+"\n", arguments...)
+}
+
+// run shows the output of a program as it comes.
+func (in installer) run(ctx context.Context, program string, arguments ...string) error {
+	cmd := exec.CommandContext(ctx, program, arguments...)
+	// A killed Helm would leave its release pending, and refuse the next run.
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	// These variables would send Helm to another cluster than the announced one.
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "HELM_KUBE") })
+	cmd.Stdout, cmd.Stderr = in.out, os.Stderr
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("%s %s: %w", program, arguments[0], err)
+	}
+	return nil
+}
