@@ -37,6 +37,7 @@ func (r resident) configureNode(context.Context) error {
 		"@programs@", r.options.Binaries.Node.Runtime,
 		"@holding@", r.nodeFile(holdingRole),
 		"@pause@", pauseImage,
+		"@registry@", NodeRegistry,
 		"@bridge@", bridge,
 		"@address@", bridgeAddress,
 		"@pods@", bridgeRange,

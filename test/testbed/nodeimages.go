@@ -31,6 +31,8 @@ const (
 	NodeRegistry = "127.0.0.1:5000"
 	// BusyboxImage is always in that registry. It sleeps unless a Pod gives it a command.
 	BusyboxImage = NodeRegistry + "/busybox:1"
+	// mirroredBusybox is where the node looks for Docker Hub's busybox:1.
+	mirroredBusybox = NodeRegistry + "/library/busybox:1"
 	// pauseImage holds the namespaces of each Pod.
 	pauseImage = BusyboxImage
 )
@@ -54,7 +56,7 @@ func (n NodeBinaries) startRegistry(ctx context.Context) error {
 	if image, err = mutate.Config(image, v1.Config{Env: []string{"PATH=/bin"}, Cmd: []string{"sleep", "2147483647"}}); err != nil {
 		return fmt.Errorf("assemble the image of busybox: %w", err)
 	}
-	return push(ctx, BusyboxImage, image)
+	return errors.Join(push(ctx, BusyboxImage, image), push(ctx, mirroredBusybox, image))
 }
 
 // ImageOf returns an image that runs a static program, which it holds in /bin under its own name and under the aliases.
@@ -82,6 +84,9 @@ func ImageOf(program string, aliases ...string) (v1.Image, error) {
 	}
 	return mutate.AppendLayers(base, static.NewLayer(layer.Bytes(), types.DockerUncompressedLayer))
 }
+
+// Registry is the address of the node's registry on the machine. The node can pull by that address too.
+func (n *RealNode) Registry() string { return n.address.Registry }
 
 // Push stores an image in the node's registry, under a name that begins with NodeRegistry.
 func (n *RealNode) Push(ctx context.Context, reference string, image v1.Image) error {

@@ -51,5 +51,5 @@ func startRealNode(ctx context.Context, s *settings, binaries testbed.Binaries, 
 	if err != nil {
 		return nil, state{}, errors.Join(err, node.Stop(ctx))
 	}
-	return node, state{Server: access.Host, Binaries: binaries, RealNode: true}, nil
+	return node, state{Server: access.Host, Binaries: binaries, RealNode: true, Registry: node.Registry()}, nil
 }

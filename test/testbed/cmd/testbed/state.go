@@ -16,6 +16,8 @@ type state struct {
 	Server   string
 	Binaries testbed.Binaries
 	RealNode bool
+	// Registry is the machine's address of a real node's registry.
+	Registry string
 	// Components is empty for a real node, whose processes have ids of their own namespace.
 	Components map[string]int
 }
@@ -32,15 +34,18 @@ func (s state) write(dir string) error {
 	if err := os.WriteFile(stateFile(dir), content, 0o644); err != nil {
 		return fmt.Errorf("write state: %w", err)
 	}
-	return writeEnvironment(dir, s.Binaries)
+	return s.writeEnvironment(dir)
 }
 
 // writeEnvironment writes a file of variables that both a shell and make read.
-func writeEnvironment(dir string, binaries testbed.Binaries) error {
+func (s state) writeEnvironment(dir string) error {
 	lines := append(client.Environment(dir),
-		"KUBECTL="+binaries.Kubectl,
-		"HELM="+binaries.Helm,
+		"KUBECTL="+s.Binaries.Kubectl,
+		"HELM="+s.Binaries.Helm,
 	)
+	if s.RealNode {
+		lines = append(lines, "NODE_REGISTRY="+s.Registry)
+	}
 	content := strings.Join(lines, "\n") + "\n"
 	if err := os.WriteFile(filepath.Join(dir, "testbed.env"), []byte(content), 0o644); err != nil {
 		return fmt.Errorf("write environment: %w", err)
