@@ -124,6 +124,7 @@ generate: $(CONTROLLER_GEN) $(CRD_REF_DOCS) ## Generate deepcopy code, CRDs, RBA
 	$(CRD_REF_DOCS) --source-path=api --config=hack/api-docs.yaml --renderer=markdown \
 	  --output-path=docs/api.md --log-level=ERROR
 	go run ./hack/metrics > docs/metrics.md
+	go run ./hack/reasons api/v1alpha1 docs/reasons.md
 
 .PHONY: chart
 chart: bin/helm ## Generate the chart's CRDs, RBAC and webhooks from config/, and render the chart for Kustomize
