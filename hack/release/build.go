@@ -69,7 +69,10 @@ func (r *release) describeBinaries(ctx context.Context) error {
 func (r *release) packageChart(ctx context.Context) error {
 	_, err := r.helmCommand(ctx, "package", r.chart, "--version", chartVersion(r.version), "--app-version", r.version,
 		"--destination", r.out)
-	return err
+	if err != nil {
+		return err
+	}
+	return r.renameInChart()
 }
 
 // The manifest is rendered for this release.

@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 
-	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/layout"
@@ -21,7 +19,7 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// authoritiesFile is the first place in which Go looks for public CAs on Linux.
+// authoritiesFile is the first place in which Go looks for public CAs on Linux. Receivers of messages and traces need them.
 const authoritiesFile = "etc/ssl/certs/ca-certificates.crt"
 
 // imageArchive is for `docker load`, whose format holds one architecture for a tag.
@@ -32,29 +30,19 @@ func (r *release) imageArchive(b binary) string {
 // indexArchive is for registries. It holds all architectures under one tag, as an OCI image layout.
 func (r *release) indexArchive() string { return fmt.Sprintf("kick-image_%s.oci.tar", r.version) }
 
-// nameImage takes the repository from the chart, so that the chart asks for the image that the release holds.
-func (r *release) nameImage() (err error) {
-	var values struct{ Image struct{ Repository string } }
-	if err := readYAML(filepath.Join(r.chart, "values.yaml"), &values); err != nil {
-		return err
-	}
-	if r.image, err = name.NewTag(values.Image.Repository + ":" + r.version); err != nil {
-		return fmt.Errorf("image.repository of the chart: %w", err)
-	}
-	return nil
-}
+// sourceLabel lets GitHub's registry link a package to its repository.
+const sourceLabel = "org.opencontainers.image.source"
 
-// imageConfig says the same as the Dockerfile.
-func imageConfig(version string) v1.Config {
+func (r *release) imageConfig() v1.Config {
 	return v1.Config{
 		User:       "65532:65532",
 		Entrypoint: []string{"/" + managerCommand},
 		Labels: map[string]string{
 			"org.opencontainers.image.title":       "kick",
 			"org.opencontainers.image.description": "Restarts workloads exactly once when a consumed Secret or ConfigMap changes",
-			"org.opencontainers.image.source":      "https://github.com/kick-dev/kick",
+			sourceLabel:                            r.named.home(),
 			"org.opencontainers.image.licenses":    "Apache-2.0",
-			"org.opencontainers.image.version":     version,
+			"org.opencontainers.image.version":     r.version,
 		},
 	}
 }
@@ -107,7 +95,7 @@ func (r *release) imageOf(b binary) (v1.Image, error) {
 	}
 	base := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
 	base, err = mutate.ConfigFile(base, &v1.ConfigFile{
-		OS: b.os, Architecture: b.arch, Config: imageConfig(r.version), RootFS: v1.RootFS{Type: "layers"},
+		OS: b.os, Architecture: b.arch, Config: r.imageConfig(), RootFS: v1.RootFS{Type: "layers"},
 	})
 	if err != nil {
 		return nil, err

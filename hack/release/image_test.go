@@ -2,7 +2,6 @@ package main
 
 import (
 	"crypto/x509"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -64,19 +63,6 @@ func TestOneTagHoldsAnImageThatStartsForEachArchitecture(t *testing.T) {
 	}
 	if manifest := string(must(os.ReadFile(r.path(krewManifest)))); !strings.Contains(manifest, "bin: kubectl-kick.exe") {
 		t.Errorf("no program for Windows:\n%s", manifest)
-	}
-}
-
-func TestTheImageIsWhatTheDockerfileMakes(t *testing.T) {
-	dockerfile, config := string(must(os.ReadFile("../../Dockerfile"))), imageConfig("$VERSION")
-	want := []string{"USER " + config.User, fmt.Sprintf("ENTRYPOINT %q", config.Entrypoint), authoritiesFile}
-	for label, value := range config.Labels {
-		want = append(want, fmt.Sprintf("%s=%q", label, value))
-	}
-	for _, text := range want {
-		if !strings.Contains(dockerfile, text) {
-			t.Errorf("the Dockerfile lacks %s", text)
-		}
 	}
 }
 

@@ -5,7 +5,7 @@ metadata:
   name: kick
 spec:
   version: {{.version}}
-  homepage: https://github.com/kick-dev/kick
+  homepage: {{$.home}}
   shortDescription: Show and ask for restarts by KICK
   description: |
     KICK restarts workloads when a Secret or ConfigMap they consume changes: once per change, when permitted.
@@ -13,13 +13,13 @@ spec:
     and waits for them, tries policies out, draws calendars and timelines, and finds what is wrong with an
     installation. It shows no values of Secrets and ConfigMaps, and reads none.
   caveats: |
-    The cluster needs KICK: https://github.com/kick-dev/kick
+    The cluster needs KICK: {{$.home}}
     `kubectl kick doctor` checks the installation.
     For completion in the shell, see `kubectl kick completion --help`.
   platforms:
 {{- range .archives}}
   - selector: {matchLabels: {os: {{.os}}, arch: {{.arch}}}}
-    uri: https://github.com/kick-dev/kick/releases/download/{{$.tag}}/{{.file}}
+    uri: {{$.home}}/releases/download/{{$.tag}}/{{.file}}
     sha256: "{{.sum}}"
     bin: {{.bin}}
 {{- end}}

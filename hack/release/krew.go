@@ -67,7 +67,7 @@ func (r *release) writeKrewManifest(context.Context) error {
 		})
 	}
 	var manifest bytes.Buffer
-	values := map[string]any{"version": r.krewVersion(), "tag": r.version, "archives": archives}
+	values := map[string]any{"version": r.krewVersion(), "tag": r.version, "home": r.named.home(), "archives": archives}
 	if err := template.Must(template.New(krewManifest).Parse(krewTemplate)).Execute(&manifest, values); err != nil {
 		return err
 	}

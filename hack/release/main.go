@@ -1,6 +1,6 @@
 // Command release builds a release of KICK: static binaries for every platform, a CycloneDX SBOM for each binary, the
 // container image, the plugin's archives with their krew manifest, the packaged chart, its rendered manifest, and checksums.
-// Then it reads the files back and checks them.
+// Then it reads the files back and checks them. With -publish it pushes the image and the chart of a release that it built before.
 //
 // It needs nothing but Go, Helm and cyclonedx-gomod, whose binaries it is given.
 package main
@@ -31,9 +31,17 @@ func main() {
 	flag.StringVar(&r.commands, "commands", "cmd", "folder whose folders are the commands")
 	flag.StringVar(&r.out, "out", "dist", "output folder, which is emptied first")
 	flag.BoolVar(&r.trial, "trial", false, "build only the binaries, the images and the chart, which suffice to install KICK")
+	flag.StringVar(&r.named.repository, "repository", "", "OWNER/NAME on GitHub, from which the links and the name of the image follow")
+	flag.StringVar(&r.named.image, "image", "", "the image without a tag; by default it follows from -repository, or else from the chart")
+	flag.StringVar(&r.named.charts, "charts", "", "where -publish puts the chart; IMAGE/charts by default")
+	publish := flag.Bool("publish", false, "build nothing, and push the release in -out to the address that -repository or -image names")
 	flag.Parse()
+	do := r.run
+	if *publish {
+		do = r.publish
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	err := r.run(ctx)
+	err := do(ctx)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
@@ -46,7 +54,9 @@ type release struct {
 	began                            time.Time
 	trial                            bool
 	version, platforms               string
+	named                            addresses
 	image                            name.Tag
+	imageInSources                   string // the repository in the chart's values.yaml
 	helm, cyclonedx                  string
 	chart, commands, out             string
 	binaries                         []binary
@@ -63,6 +73,12 @@ type step struct {
 // run builds everything and checks it.
 func (r *release) run(ctx context.Context) error {
 	if err := r.plan(); err != nil {
+		return err
+	}
+	if err := r.clear(); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(r.out, 0o755); err != nil {
 		return err
 	}
 	for _, step := range []step{
@@ -89,7 +105,7 @@ func (r *release) run(ctx context.Context) error {
 	return nil
 }
 
-// plan names the files of the release and empties the output folder.
+// plan names the files of the release.
 func (r *release) plan() error {
 	if !validVersion.MatchString(r.version) {
 		return fmt.Errorf("-version=%q is no version: it has to begin with a letter or a digit, have at most 63 characters, and "+
@@ -107,15 +123,15 @@ func (r *release) plan() error {
 		return err
 	}
 	r.binaries = slices.DeleteFunc(r.binaries, func(b binary) bool { return !slices.Contains(chosen, b.platform) })
+	if err := r.named.complete(); err != nil {
+		return err
+	}
 	if err := r.nameImage(); err != nil {
 		return err
 	}
 	r.chartArchive = fmt.Sprintf("%s-%s.tgz", filepath.Base(r.chart), chartVersion(r.version))
 	r.manifest, r.checksum = "install.yaml", "SHA256SUMS"
-	if err := r.clear(); err != nil {
-		return err
-	}
-	return os.MkdirAll(r.out, 0o755)
+	return nil
 }
 
 // clear removes an earlier release, and refuses to remove anything else.

@@ -60,7 +60,7 @@ func TestAFolderThatIsNoReleaseIsLeftAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := release{version: "v1.0.0", commands: "../../cmd", chart: "../../charts/kick", out: out}
-	if err := r.plan(); err == nil || !strings.Contains(err.Error(), "precious") {
+	if err := r.run(t.Context()); err == nil || !strings.Contains(err.Error(), "precious") {
 		t.Error(err)
 	}
 	if _, err := os.Stat(filepath.Join(out, "precious")); err != nil {
