@@ -1,17 +1,18 @@
-// Package controllers connects the core to the cluster. Each folder below holds one controller. A controller gathers facts, asks
-// the core for a decision, stores the decision and acts on it.
+// Package controllers connects the core to the cluster. Each folder below holds one controller, except queue, which they share. A
+// controller gathers facts, asks the core for a decision, stores the decision and acts on it.
 //
 // The way from a change to its stamp:
 //
 //  1. A watch sees a new version of a Secret or ConfigMap and queues the source (changes/watches.go).
 //  2. The source is read, and new content goes into the ledger as a change (changes/controller.go).
-//  3. Each consumer gets its KickRequest; until then the change is marked as pending (restarts/requests.go).
+//  3. Each consumer gets its KickRequest. The change is marked as pending only while one lacks it (restarts/requests.go).
 //  4. The workload's key enters a queue, which hands a key to one worker at a time (queue/loop.go).
 //  5. The worker begins a pass with the workload, its request and the notes of the last pass (restarts/controller.go).
 //  6. The pass gathers facts: from caches first, from the API server on demand (internal/cluster/facts/gathering.go).
 //  7. assess.Of judges the Pods and names the situation, or the fact that it lacks (internal/core/assess/assessment.go).
 //  8. request.Next maps the situation to the next status. For stale Pods it asks the gate (internal/core/request/next.go).
 //  9. The pass stores that status. The write fails if another replica wrote first.
-//  10. Only then the stamp goes onto the Pod template that was judged (internal/cluster/workload/stamp.go).
-//  11. Each step of the rollout queues the key again, until the request ends.
+//  10. Only then the stamp goes onto the version of the workload that was judged (internal/cluster/workload/stamp.go).
+//  11. Each step of the rollout queues the key again, until the request ends. The steps of the first five seconds cause no pass, unless
+//     they end the rollout (restarts/respite.go).
 package controllers

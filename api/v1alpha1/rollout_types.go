@@ -4,13 +4,14 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // Rollout is the current or last rollout of a request. KICK later uses it as evidence of the content that the Pods carry.
 type Rollout struct {
-	// stamp is the value of the restartedAt annotation that KICK issues, RFC 3339 with nanoseconds. Empty when the
-	// Pods were found to carry the change without a restart by KICK.
+	// stamp is the value that KICK issues: the restartedAt annotation, RFC 3339 with nanoseconds, or spec.restartAt of an Argo Rollout.
+	// Empty when the Pods were found to carry the change without a restart by KICK.
 	//
 	// +optional
 	Stamp string `json:"stamp,omitempty"`
 
-	// startedAt is when the stamp was decided, or, without a stamp, when the Pods were judged.
+	// startedAt is when the rollout began: when KICK wrote or found its stamp, or when a pause or OnDelete stopped holding the rollout.
+	// Until issued is true, it is the time of the decision. Without a stamp, it is when the Pods were judged.
 	//
 	// +required
 	StartedAt metav1.MicroTime `json:"startedAt"`
@@ -25,7 +26,7 @@ type Rollout struct {
 	// +optional
 	Revision string `json:"revision,omitempty"`
 
-	// issued is true once KICK has seen the stamp on the Pod template. If the stamp is missing later, somebody removed it.
+	// issued is true once KICK has seen the stamp on the workload. If the stamp is missing later, somebody removed it.
 	//
 	// +optional
 	Issued bool `json:"issued,omitempty"`
@@ -83,7 +84,7 @@ type Rollout struct {
 	// +optional
 	Before *Health `json:"before,omitempty"`
 
-	// draft moves into status.history once the stamp is on the Pod template.
+	// draft moves into status.history once the stamp is on the workload.
 	//
 	// +optional
 	Draft *RestartRecord `json:"draft,omitempty"`
