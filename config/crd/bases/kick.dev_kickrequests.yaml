@@ -431,7 +431,7 @@ spec:
                     type: string
                   draft:
                     description: draft moves into status.history once the stamp is
-                      on the Pod template.
+                      on the workload.
                     properties:
                       alsoAsked:
                         description: alsoAsked lists the earlier restarts by hand
@@ -678,8 +678,7 @@ spec:
                     type: object
                   issued:
                     description: issued is true once KICK has seen the stamp on the
-                      Pod template. If the stamp is missing later, somebody removed
-                      it.
+                      workload. If the stamp is missing later, somebody removed it.
                     type: boolean
                   manual:
                     description: manual is true if spec.manual asked for this restart.
@@ -704,12 +703,13 @@ spec:
                     x-kubernetes-list-type: atomic
                   stamp:
                     description: |-
-                      stamp is the value of the restartedAt annotation that KICK issues, RFC 3339 with nanoseconds. Empty when the
-                      Pods were found to carry the change without a restart by KICK.
+                      stamp is the value that KICK issues: the restartedAt annotation, RFC 3339 with nanoseconds, or spec.restartAt of an Argo Rollout.
+                      Empty when the Pods were found to carry the change without a restart by KICK.
                     type: string
                   startedAt:
-                    description: startedAt is when the stamp was decided, or, without
-                      a stamp, when the Pods were judged.
+                    description: |-
+                      startedAt is when the rollout began: when KICK wrote or found its stamp, or when a pause or OnDelete stopped holding the rollout.
+                      Until issued is true, it is the time of the decision. Without a stamp, it is when the Pods were judged.
                     format: date-time
                     type: string
                   streak:
