@@ -18,8 +18,8 @@ const (
 	maxBreaks = 24
 
 	breakWidth = 18.0
-	// padding keeps the marks at both ends of a stretch clear of the breaks.
-	padding = 13.0
+	// padding keeps the marks at both ends of a stretch clear of the breaks, and the dates on both sides of a break apart.
+	padding = 16.0
 	// tickDistance is the least distance between two round ticks.
 	tickDistance = 80.0
 )
