@@ -111,7 +111,7 @@ uninstall: ## Remove KICK from the cluster of the present context, except its CR
 MARKED := $(addprefix paths=./,$(addsuffix /...,api cmd/manager controllers internal webhooks))
 
 .PHONY: generate
-generate: $(CONTROLLER_GEN) $(CRD_REF_DOCS) ## Generate deepcopy code, CRDs, RBAC, webhooks, the API and the metrics reference from the Go code
+generate: $(CONTROLLER_GEN) $(CRD_REF_DOCS) ## Generate deepcopy code, CRDs, RBAC, webhooks, and the references and pictures of the manual
 	rm -rf config/crd/.new
 	$(CONTROLLER_GEN) object crd rbac:roleName=kick-manager webhook $(MARKED) \
 	  output:crd:artifacts:config=config/crd/.new \
@@ -125,6 +125,7 @@ generate: $(CONTROLLER_GEN) $(CRD_REF_DOCS) ## Generate deepcopy code, CRDs, RBA
 	  --output-path=docs/api.md --log-level=ERROR
 	go run ./hack/metrics > docs/metrics.md
 	go run ./hack/reasons api/v1alpha1 docs/reasons.md
+	go run ./hack/images docs/images
 
 .PHONY: chart
 chart: bin/helm ## Generate the chart's CRDs, RBAC and webhooks from config/, and render the chart for Kustomize

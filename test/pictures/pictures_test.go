@@ -16,19 +16,23 @@ const artefacts = "artefacts"
 // views are a desk and a phone, by day and by night.
 var views = []view{{"light", 1280}, {"dark", 1280}, {"light", 480}, {"dark", 480}}
 
-// Each page and each drawing of the plugin is one file that asks for nothing else, and can be read in light and dark, on a
-// wide screen and on a narrow one.
+// Each page and each drawing of the plugin and the manual is one file that asks for nothing else, and can be read in light and dark, on
+// a wide screen and on a narrow one.
 func TestEveryPictureCanBeRead(t *testing.T) {
 	golden, err := filepath.Glob("../../internal/kubectl/*/testdata/*.golden")
 	if err != nil {
 		t.Fatal(err)
+	}
+	manual, err := filepath.Glob("../../docs/images/*.svg")
+	if err != nil || len(manual) == 0 {
+		t.Fatalf("the manual has no pictures: %v", err)
 	}
 	ctx := startBrowser(t)
 	if err := os.MkdirAll(artefacts, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	looked := 0
-	for _, path := range golden {
+	for _, path := range append(golden, manual...) {
 		name := strings.TrimSuffix(filepath.Base(path), ".golden")
 		if kind := filepath.Ext(name); kind != ".html" && kind != ".svg" {
 			continue

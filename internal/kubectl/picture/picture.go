@@ -73,6 +73,15 @@ func (d *Drawing) Line(x1, y1, x2, y2 float64, class string) {
 	fmt.Fprintf(&d.body, "<line x1=\"%.1f\" y1=\"%.1f\" x2=\"%.1f\" y2=\"%.1f\"%s/>\n", x1, y1, x2, y2, classed(class))
 }
 
+// Arrow draws a line with a head at its second point.
+func (d *Drawing) Arrow(x1, y1, x2, y2 float64) {
+	const head = 5
+	length := math.Hypot(x2-x1, y2-y1)
+	dx, dy := (x2-x1)/length*head, (y2-y1)/length*head
+	fmt.Fprintf(&d.body, "<path d=\"M%.1f %.1f L%.1f %.1f M%.1f %.1f L%.1f %.1f L%.1f %.1f\" style=\"%s\"/>\n",
+		x1, y1, x2, y2, x2-dx-dy, y2-dy+dx, x2, y2, x2-dx+dy, y2-dy-dx, "fill: none; stroke: var(--muted); stroke-width: 1.5")
+}
+
 // Diamond draws a mark of the given radius around a point, with a tooltip.
 func (d *Drawing) Diamond(x, y, radius float64, class, tip string) {
 	fmt.Fprintf(&d.body, "<path d=\"M%.1f %.1f L%.1f %.1f L%.1f %.1f L%.1f %.1fZ\"%s>%s</path>\n",

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/kubectl/calendar"
+	"github.com/kick-dev/kick/internal/kubectl/timeline"
+)
+
+// The calendar and the timeline tell one story: the days before Christmas in a shop that restarts at night.
+
+// december is an instant of December 2026 in UTC, an hour behind Berlin.
+func december(day, hour, minute int) time.Time {
+	return time.Date(2026, time.December, day, hour, minute, 0, 0, time.UTC)
+}
+
+var now = december(23, 10, 0)
+
+const days = 7
+
+func sampleCalendar() calendar.Calendar {
+	nights := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "nights"}}
+	nights.Spec.Schedule.Windows = []v1alpha1.Window{
+		{Kind: "Allow", Cron: "0 2 * * 1-5", Duration: "2h", TimeZone: "Europe/Berlin"},
+		{Kind: "Deny", From: "2026-12-24", Until: "2026-12-26", TimeZone: "Europe/Berlin"},
+	}
+	return calendar.Of(nights, now, days, nil)
+}
+
+// sampleTimeline shows a bad Secret that stops at the canary, its correction, and a later change that waits out the freeze.
+func sampleTimeline() timeline.Timeline {
+	night := func(minute int) time.Time { return december(22, 1, minute) }
+	rotated, corrected := december(21, 15, 30), night(14)
+	password := func(at time.Time) []v1alpha1.SourceChange { return change("Secret", "db", at) }
+
+	failed := restart(password(rotated), night(0), night(10))
+	failed.Result, failed.Failure = v1alpha1.ReasonRolloutFailed, "the Deployment exceeded its progress deadline"
+	failed.Waited = &v1alpha1.Wait{Since: metav1.NewMicroTime(rotated), Reasons: []string{v1alpha1.ReasonOutsideSchedule}}
+	canary := request("Deployment", "api", restart(password(corrected), corrected.Add(5*time.Second), night(18)), failed)
+
+	follower := func(end time.Time) v1alpha1.RestartRecord {
+		record := restart(password(corrected), night(18), end)
+		record.Waited = &v1alpha1.Wait{
+			Since:   metav1.NewMicroTime(rotated),
+			Reasons: []string{v1alpha1.ReasonOutsideSchedule, v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed},
+		}
+		return record
+	}
+	web := request("Deployment", "web", follower(night(23)))
+	afterTheFreeze := sampleCalendar().Openings[1].From
+	awaitOpening(&web.Status, change("ConfigMap", "settings", december(23, 8, 0)), afterTheFreeze)
+
+	requests := []v1alpha1.KickRequest{canary, web, request("StatefulSet", "orders", follower(night(29)))}
+	return timeline.Of(requests, nil, timeline.Reach(requests, now), now)
+}
+
+func change(kind v1alpha1.SourceKind, name string, at time.Time) []v1alpha1.SourceChange {
+	return []v1alpha1.SourceChange{{Kind: kind, Name: name, ChangedAt: metav1.NewMicroTime(at)}}
+}
+
+func restart(sources []v1alpha1.SourceChange, from, to time.Time) v1alpha1.RestartRecord {
+	return v1alpha1.RestartRecord{
+		Sources: sources, StartedAt: metav1.NewMicroTime(from), EndedAt: new(metav1.NewMicroTime(to)), Result: v1alpha1.ReasonSucceeded,
+	}
+}
+
+// request has ended well. Its history begins with the newest restart.
+func request(kind v1alpha1.WorkloadKind, name string, history ...v1alpha1.RestartRecord) v1alpha1.KickRequest {
+	r := v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}}
+	r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name = kind, name
+	r.Status.Phase, r.Status.History = v1alpha1.PhaseSucceeded, history
+	return r
+}
+
+// awaitOpening opens a request again, for changes that a closed window holds.
+func awaitOpening(status *v1alpha1.KickRequestStatus, causes []v1alpha1.SourceChange, opens time.Time) {
+	status.Phase, status.Causes = v1alpha1.PhaseWaitingForGate, causes
+	status.Gate = &v1alpha1.Gate{Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: opens.Format(time.RFC3339)}
+	status.Conditions = stored.Conditions(status.Phase, status.Gate.Reason)
+	for i := range status.Conditions {
+		status.Conditions[i].LastTransitionTime = metav1.NewTime(causes[0].ChangedAt.Time)
+	}
+}

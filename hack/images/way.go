@@ -1,0 +1,62 @@
+package main
+
+import "github.com/kick-dev/kick/internal/kubectl/picture"
+
+// station is a box on the way from a change to a restart.
+type station struct {
+	// class is the colour that the timeline has for the same thing.
+	class, title string
+	lines        []string
+	// otherwise is what happens if the way does not go on from here.
+	otherwise []string
+}
+
+var stations = []station{
+	{"change", "A change", []string{"The content of a", "Secret or ConfigMap", "changes."}, []string{"Only labels changed:", "no restart"}},
+	{
+		"change", "Stale Pods", []string{"KICK finds the", "workloads whose Pods", "predate the change."},
+		[]string{"All Pods are fresh:", "no restart"},
+	},
+	{
+		"wait", "The gate", []string{"Windows and freezes", "Argo CD, Flux, Helm", "Budgets and canaries"},
+		[]string{"Closed: the restart", "waits, and says why"},
+	},
+	{
+		"roll", "One restart", []string{"The workload's own", "controller replaces", "the Pods."},
+		[]string{"Stuck: the restart", "fails, and says why"},
+	},
+	{"good", "Done", []string{"The old Pods are gone,", "and the new ones", "carry the change."}, nil},
+}
+
+// Measures of the drawing. It fits the column of a README without shrinking much.
+const (
+	edge, top, gap      = 16.0, 42.0, 22.0
+	boxWidth, boxHeight = 154.0, 100.0
+	line                = 17.0
+)
+
+func way() *picture.Drawing {
+	const below = top + boxHeight
+	width := 2*edge + float64(len(stations))*(boxWidth+gap) - gap
+	d := picture.New(int(width), int(below+72), "From a change to a restart")
+	for i, s := range stations {
+		x := edge + float64(i)*(boxWidth+gap)
+		middle := x + boxWidth/2
+		if i > 0 {
+			d.Arrow(x-gap+3, top+boxHeight/2, x-3, top+boxHeight/2)
+		}
+		d.Bar(picture.Box{X: x, Y: top, Width: boxWidth, Height: boxHeight}, "plain", "")
+		d.Bar(picture.Box{X: x, Y: top, Width: boxWidth, Height: 4}, s.class, "")
+		d.Text(middle, top+28, "title mid", s.title)
+		for j, text := range s.lines {
+			d.Text(middle, top+50+float64(j)*line, "mid", text)
+		}
+		if s.otherwise != nil {
+			d.Arrow(middle, below+3, middle, below+21)
+		}
+		for j, text := range s.otherwise {
+			d.Text(middle, below+39+float64(j)*line, "muted mid", text)
+		}
+	}
+	return d
+}
