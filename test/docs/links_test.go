@@ -15,7 +15,7 @@ import (
 var (
 	repository = os.DirFS("../..")
 
-	fence   = regexp.MustCompile("(?ms)^```.*?^```")
+	fence   = regexp.MustCompile("(?ms)^```.*?\n```")
 	code    = regexp.MustCompile("`[^`\n]*`")
 	link    = regexp.MustCompile(`(?:\]\(|\b(?:src|srcset|href)=")([^)"\s]+)`)
 	heading = regexp.MustCompile(`(?m)^#+ (.*)`)
