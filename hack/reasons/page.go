@@ -49,7 +49,7 @@ var sections = []section{
 		"The *stamp* is the annotation `restartedAt` on the Pod template, or `spec.restartAt` of an Argo Rollout."),
 	ofPhase("Requests that have ended", v1alpha1.PhaseSucceeded, ""),
 	ofPhase("", v1alpha1.PhaseNoLongerRequired, ""),
-	ofPhase("", v1alpha1.PhaseFailed, "KICK does not repeat a failed restart. A new change, or a restart by hand, opens the request again."),
+	ofPhase("", v1alpha1.PhaseFailed, "KICK does not repeat a failed restart. A new change or a restart by hand opens the request again."),
 	{place: "Policy", chapter: "Policies", heading: v1alpha1.ConditionReady, intro: "Each heading here is a condition of a policy."},
 	ofCondition(v1alpha1.ConditionSelectorsMatch),
 	ofCondition(v1alpha1.ConditionScopeExclusive),

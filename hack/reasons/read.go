@@ -99,7 +99,7 @@ func (c constant) entries() ([]entry, error) {
 	var entries []entry
 	for text := range strings.SplitSeq(strings.TrimSpace(c.comment), "\n\n") {
 		parts := paragraph.FindStringSubmatch(text)
-		if parts == nil || parts[1] != c.name.Name {
+		if len(parts) == 0 || parts[1] != c.name.Name {
 			return nil, fmt.Errorf("lacks its text: begin each paragraph of its comment with %q", c.name.Name+" (PLACE): what it means")
 		}
 		e := entry{reason: c.value, place: parts[2], meaning: parts[3], ends: parts[4], advice: parts[5]}
