@@ -181,13 +181,13 @@ func attributesOf(request *v1alpha1.KickRequest, reason string, restart *v1alpha
 // export exports the spans of an ended request.
 func (t *Traces) export(a ending) {
 	ctx, root := t.tracer.Start(context.Background(), spanRestart,
-		trace.WithTimestamp(a.changed), trace.WithAttributes(a.attributes...))
+		dated(a.changed), trace.WithAttributes(a.attributes...))
 	for _, cause := range a.request.Status.Causes {
 		attributes := []attribute.KeyValue{attributeSourceKind.String(string(cause.Kind)), attributeSourceName.String(cause.Name)}
 		if len(cause.Keys) > 0 {
 			attributes = append(attributes, attributeSourceKeys.StringSlice(cause.Keys))
 		}
-		root.AddEvent(eventSourceChanged, trace.WithTimestamp(cause.ChangedAt.Time), trace.WithAttributes(attributes...))
+		root.AddEvent(eventSourceChanged, dated(cause.ChangedAt.Time), trace.WithAttributes(attributes...))
 	}
 	t.waits(t.span(ctx, spanHeldBack, a.changed, a.stamped), a.states, a.changed, a.stamped)
 	if a.restart != nil {
@@ -198,7 +198,7 @@ func (t *Traces) export(a ending) {
 	if a.request.Status.Phase == v1alpha1.PhaseFailed {
 		root.SetStatus(codes.Error, a.message)
 	}
-	root.End(trace.WithTimestamp(a.ended))
+	root.End(dated(a.ended))
 }
 
 // waits makes a span of each state, as far as it lies between two instants.
@@ -213,7 +213,10 @@ func (t *Traces) waits(ctx context.Context, states []state, from, to time.Time) 
 
 // span makes a span that is over, and returns the context of its children.
 func (t *Traces) span(ctx context.Context, name string, from, to time.Time, attributes ...attribute.KeyValue) context.Context {
-	ctx, span := t.tracer.Start(ctx, name, trace.WithTimestamp(from), trace.WithAttributes(attributes...))
-	span.End(trace.WithTimestamp(to))
+	ctx, span := t.tracer.Start(ctx, name, dated(from), trace.WithAttributes(attributes...))
+	span.End(dated(to))
 	return ctx
 }
+
+// dated dates a span or an event as a stored request would. The version of the request that KICK has just written is more precise.
+func dated(instant time.Time) trace.SpanEventOption { return trace.WithTimestamp(instant.Truncate(time.Microsecond)) }

@@ -117,7 +117,7 @@ var _ = Describe("kubectl kick status", func() {
 		Expect(command.Start()).To(Succeed())
 		Eventually(printed).WithContext(ctx).Should(ContainSubstring("OutsideSchedule"))
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
-		Eventually(printed).WithContext(ctx).Should(And(ContainSubstring("RollingOut"), ContainSubstring("Succeeded")))
+		Eventually(printed).WithContext(ctx).Should(And(ContainSubstring("Executing"), ContainSubstring("Succeeded")))
 		Expect(command.Process.Signal(os.Interrupt)).To(Succeed())
 		Expect(command.Wait()).To(Succeed(), "an interrupt is how a watch ends")
 	}, NodeTimeout(patience*2))

@@ -120,7 +120,7 @@ func (r restart) stamp(canary string) Step {
 	} else if r.Stamp.Unwritten() {
 		due.WaitedFor = r.Restart.WaitedFor
 	}
-	status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, "the restart is decided and being written to "+r.place())
+	status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, "the restart is decided, and its stamp goes to "+r.place())
 	r.setCauses(&status, r.Brings)
 	status.CurrentRollout = due
 	return Step{Status: status, Stamp: due.Stamp}
