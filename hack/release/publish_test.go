@@ -207,7 +207,8 @@ func TestAPushThatCannotBeRightWritesNothing(t *testing.T) {
 	refused(r.named, "run `docker login "+l.host+"`")
 	logIn(t, l.host, password)
 
-	if err := packFile(r.path(r.chartArchive), entry{"kick/values.yaml", readable, []byte("image:\n  repository: " + r.named.image)}); err != nil {
+	other := entry{"kick/values.yaml", readable, []byte("image:\n  repository: " + r.named.image)}
+	if err := packFile(r.path(r.chartArchive), other); err != nil {
 		t.Fatal(err)
 	}
 	refused(r.named, "does not fit SHA256SUMS")
