@@ -81,7 +81,8 @@ func (r *release) push(ctx context.Context, uploads ...upload) error {
 	for _, u := range uploads {
 		err := u.send(options)
 		if answered(err, http.StatusUnauthorized, http.StatusForbidden) {
-			return fmt.Errorf("may not push %s: run `docker login %s` as a user who may, or set DOCKER_CONFIG: %w", u.tag, u.tag.RegistryStr(), err)
+			return fmt.Errorf("may not push %s: run `docker login %s` as a user who may, or set DOCKER_CONFIG: %w",
+				u.tag, u.tag.RegistryStr(), err)
 		}
 		if err != nil {
 			return fmt.Errorf("push %s: %w", u.tag, err)
@@ -165,8 +166,8 @@ func (r *release) chartUpload() (u upload, err error) {
 	}
 	var values chartValues
 	var chart struct{ Home string }
-	metadata := files[releaseName+"/Chart.yaml"].content
-	if err := errors.Join(yaml.Unmarshal(files[releaseName+"/values.yaml"].content, &values), yaml.Unmarshal(metadata, &chart)); err != nil {
+	defaults, metadata := files[releaseName+"/values.yaml"].content, files[releaseName+"/Chart.yaml"].content
+	if err := errors.Join(yaml.Unmarshal(defaults, &values), yaml.Unmarshal(metadata, &chart)); err != nil {
 		return u, about(r.chartArchive, err)
 	}
 	if values.Image.Repository != r.named.image {
@@ -210,7 +211,8 @@ func (u upload) checkFree(options []remote.Option) error {
 	case err != nil:
 		return fmt.Errorf("look for %s: %w", u.tag, err)
 	case present.Digest != u.digest:
-		return fmt.Errorf("%s is already published with other content (%s): release another VERSION, or delete that one", u.tag, present.Digest)
+		return fmt.Errorf("%s is already published with other content (%s): release another VERSION, or delete that one",
+			u.tag, present.Digest)
 	}
 	return nil
 }

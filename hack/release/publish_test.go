@@ -66,7 +66,7 @@ func logIn(t *testing.T, host, secret string) {
 func forked(t *testing.T, image string) *release {
 	t.Helper()
 	r := sample(t, here.String())
-	r.binaries, r.chart, r.named = nil, filepath.Join(checkout, "charts/kick"), addresses{repository: "Some-One/Fork", image: image}
+	r.binaries, r.chart, r.named = nil, filepath.Join(checkout, "charts", "kick"), addresses{repository: "Some-One/Fork", image: image}
 	if err := r.plan(); err != nil {
 		t.Fatal(err)
 	}
@@ -173,7 +173,7 @@ func TestThePushedReleaseReadsBackAndMayBePushedAgain(t *testing.T) {
 	}
 
 	t.Run("by Helm", func(t *testing.T) {
-		r.helm = filepath.Join(checkout, "bin/helm")
+		r.helm = filepath.Join(checkout, "bin", "helm")
 		if _, err := os.Stat(r.helm); err != nil {
 			t.Skip("run make bin/helm first")
 		}
