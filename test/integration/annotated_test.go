@@ -93,6 +93,7 @@ var _ = Describe("Sources that annotations name", func() {
 		Expect(shows(ctx, "explain", kubectlName(w), "-n", namespace)).To(And(
 			MatchRegexp(`ConfigMap/mesh .* no .*kick.dev/extra-sources: configmap/mesh`),
 			MatchRegexp(`ConfigMap/kube-root-ca.crt .* no .*kick.dev/extra-sources: configmap/kube-root-ca.crt`)))
+		nextSecond() // Without an open request, a Pod carries a change of its own second.
 		rewrite(ctx, mesh, "2")
 		barrier(ctx, namespace)
 		refresh(ctx, w)

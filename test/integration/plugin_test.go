@@ -136,7 +136,7 @@ var _ = Describe("kubectl kick restart", func() {
 		}
 		nextSecond()
 		Expect(shows(ctx, asked("--reason", "new licence", "--wait", "--timeout", patience.String())...)).To(And(
-			ContainSubstring("asked for a restart"), ContainSubstring("RollingOut"), ContainSubstring("Succeeded")))
+			ContainSubstring("asked for a restart"), ContainSubstring("Executing"), ContainSubstring("Succeeded")))
 		live(ctx, w)
 		restarted(ctx, 1, w)
 		found := existingRequest(ctx, w)
