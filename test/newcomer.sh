@@ -1,23 +1,31 @@
 #!/usr/bin/env bash
-# Plays a newcomer: clones the last commit and runs the commands of the README and of docs/quickstart.md. Needs Go, git and make.
+# Plays a newcomer on a real node (test/testbed/README.md): clones the last commit, and types the commands of the pages.
 #
-# The script reads the commands from the pages, with two exceptions: it clones the local repository, and skips `make test`.
-# It follows the quickstart twice, without and with cert-manager. `make up` provides the control plane, helm and kubectl.
+# The first round follows the README and the quickstart in the checkout, without cert-manager. The second round has a new cluster with
+# cert-manager. It installs the packaged chart and follows the quickstart outside the checkout.
+# The script supplies what the pages leave to the reader: a cluster, kubectl, Helm, and a registry in place of registry.example.com.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-readonly origin=$PWD
+# The caller's settings must not reach the newcomer, least of all a cluster or a registry.
+unset MAKEFLAGS MAKELEVEL MFLAGS IMAGE HELM_FLAGS KICK_NAMESPACE VERSION NODE "${!HELM_KUBE@}"
+make check-node || { echo "NEWCOMER FAILED: this machine cannot have a real node" >&2; exit 1; }
+
+readonly origin=$PWD path=$PATH
 work=$(mktemp -d "${TMPDIR:-/tmp}/kick-newcomer-XXXXXX")
-readonly work
+readonly work checkout=$work/kick
+export KUBECONFIG=$work/no-cluster DOCKER_CONFIG=$work/docker
+mkdir "$DOCKER_CONFIG" && echo '{}' >"$DOCKER_CONFIG/config.json"
 
 finish() {
   local status=$?
   trap - EXIT
-  if [ -x "$work/kick/bin/testbed" ]; then
-    (cd "$work/kick" && make down) || status=1
+  if [ -x "$checkout/bin/testbed" ]; then
+    make -s -C "$checkout" down || status=1
   fi
   if [ "$status" -eq 0 ]; then
     chmod -R u+w "$work" && rm -rf "$work"
-    echo "NEWCOMER SUCCEEDED"
+    echo "NEWCOMER SUCCEEDED in ${SECONDS}s: from the checkout and from the packaged chart, a real container has read the new value."
+    echo "It skipped \`make test\`, which CI runs."
   else
     echo "NEWCOMER FAILED; the files are in $work" >&2
   fi
@@ -27,70 +35,155 @@ trap finish EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
-# commands prints the indented lines of a section of a page, without sample output.
+fail() {
+  echo "$*" >&2
+  exit 1
+}
+
+# section prints the lines under a heading of a page.
+section() {
+  awk -v heading="$2" '/^```/ { block = !block } !block && sub(/^#+ /, "") { inside = ($0 == heading); next } inside' "$checkout/$1"
+}
+
+# commands prints the indented lines of a section, without samples. A sample begins with "$ " and ends at an empty line.
 commands() {
-  awk -v section="$2" '/^## / { inside = (index($0, section) > 0) } /^```/ { block = !block }
-    /^    \$ / { sample = 1 } /^$/ { sample = 0 }
-    inside && !block && sub(sample ? "^    [$] " : "^    ", "")' "$1"
+  section "$@" | awk '/^```/ { block = !block } /^    \$ / { sample = 1 } /^$/ { sample = 0 } !block && !sample && sub(/^    /, "")'
 }
 
-# manifests prints the blocks of YAML of a section of a page.
-manifests() {
-  awk -v section="$2" '/^## / { inside = (index($0, section) > 0) }
-    /^```$/ { block = 0 } inside && block { print } inside && /^```yaml$/ { block = 1; print "---" }' "$1"
-}
+# sample prints the sample of a section: a command and its output.
+sample() { section "$@" | awk 'sub(/^    \$ /, "    ") { sample = 1 } /^$/ { sample = 0 } sample && sub(/^    /, "")'; }
 
-# run runs the commands of a page, one per line.
-run() {
+# manifests prints the blocks of YAML of a section.
+manifests() { section "$@" | awk '/^```$/ { block = 0 } block { print } /^```yaml$/ { block = 1; print "---" }'; }
+
+# enter types commands, one per line.
+enter() {
   local command
-  [ -n "$1" ] || { echo "there is no command in $2" >&2; exit 1; }
+  [ -n "$1" ] || fail "a page has no command where this script expects one"
   while IFS= read -r command; do
     printf '\n$ %s\n' "$command"
     eval "$command" </dev/null
   done <<<"$1"
 }
 
-kubectl() { bin/testbed kubectl --dir .testbed -- "$@"; }
-helm() { bin/testbed helm --dir .testbed -- "$@"; }
+follow() { enter "$(commands "$@")"; }
 
-git clone --quiet "$origin" "$work/kick"
-cd "$work/kick"
-
-run "$(commands README.md 'Try it' | sed -e 's|^git clone [^&]*&& cd kick$|true|' -e '/^make test$/d')" "README.md, Try it"
-
-# follow runs the commands of a section of the quickstart.
-follow() { run "$(commands docs/quickstart.md "$1")" "docs/quickstart.md, $1"; }
-
-# phase waits for a phase of the request of the quickstart.
-phase() {
-  local deadline=$((SECONDS + 180)) now=""
-  until [ "$now" = "$1" ]; do
-    [ "$SECONDS" -lt "$deadline" ] || { echo "the request is ${now:-not there}, want $1" >&2; exit 1; }
+# see repeats the command of a sample until it prints the sample's last line. Blanks and the columns from "…" on do not count.
+see() {
+  local shown command want got deadline=$((SECONDS + 180))
+  shown=$(sample "$@")
+  command=$(head -n 1 <<<"$shown")
+  want=$(sed 1d <<<"$shown" | tail -n 1 | sed 's/ *….*//' | tr -s ' ')
+  [ -n "$want" ] || fail "$1 has no sample under \"$2\""
+  printf '\n$ %s\n' "$command"
+  until got=$(eval "$command" 2>&1) && grep -qF -- "$want" <<<"$(tr -s ' ' <<<"$got")"; do
+    [ "$SECONDS" -lt "$deadline" ] || fail "the output is \"$got\", but $1 shows \"$want\""
     sleep 1
-    now=$(kubectl get kickrequest deployment-web -n shop -o 'jsonpath={.status.phase}' 2>/dev/null || true)
   done
+  echo "$got"
 }
 
-# quickstart takes the value of CERT_MANAGER, and the Secret that has to hold the certificate.
-quickstart() {
-  printf '\n=== The quickstart with CERT_MANAGER=%s\n' "$1"
-  make up KICK=0 CERT_MANAGER="$1"
-  follow '1. Install'
-  kubectl get secret "$2" -n kick-system
-  manifests docs/quickstart.md '2. Something to restart' >shop.yaml
-  follow '2. Something to restart'
-  manifests docs/quickstart.md '3. A policy' >policy.yaml
-  follow '3. A policy'
-  phase NoLongerRequired
-  follow '4. A change'
-  phase Succeeded
-  local revisions
+# new_cluster takes the value of CERT_MANAGER. The node and its registry have never seen KICK.
+new_cluster() {
+  cd "$checkout"
+  make -s down && rm -rf .testbed
+  make up NODE=real KICK=0 CERT_MANAGER="$1"
+  set -a
+  # shellcheck source=/dev/null
+  . .testbed/testbed.env
+  set +a
+  mkdir -p "$work/tools" && ln -sf "$KUBECTL" "$work/tools/kubectl"
+  PATH=$work/tools:$path
+}
+
+# yours fills in the reader's registry.
+yours() { sed "s/registry\.example\.com/$NODE_REGISTRY/"; }
+
+# name_image types the quickstart's way to set IMAGE.
+name_image() { enter "$(section docs/quickstart.md '1. Install' | grep -o 'export IMAGE=[^`]*' | yours)"; }
+
+manager_image() { kubectl get deployment kick -n kick-system -o 'jsonpath={.spec.template.spec.containers[0].image}'; }
+
+# pulled fails unless the kubelet has pulled the manager's image from the reader's repository.
+pulled() {
+  local image
+  image=$(manager_image)
+  [[ $image == "$IMAGE"[:@]* ]] || fail "the manager runs $image, which is not from $IMAGE"
+  kubectl get events -n kick-system --field-selector reason=Pulled -o 'custom-columns=:.message' |
+    grep -F "Successfully pulled image \"$image\"" || fail "the kubelet has not pulled $image"
+}
+
+# first_restart follows the quickstart from the workload to the new value.
+first_restart() {
+  local page=docs/quickstart.md revisions
+  manifests $page '2. Something to restart' >shop.yaml
+  follow $page '2. Something to restart'
+  see $page '2. Something to restart'
+  manifests $page '3. A policy' >policy.yaml
+  follow $page '3. A policy'
+  see $page '3. A policy'
+  follow $page '4. A change'
+  see $page '4. A change'
   revisions=$(kubectl get replicasets -n shop -l app=web -o name | wc -l)
-  [ "$revisions" -eq 2 ] || { echo "$revisions revisions of web, want 2: one restart" >&2; exit 1; }
-  kubectl describe deployment web -n shop | grep 'because of Secret db'
-  make down
-  rm -rf .testbed
+  [ "$revisions" -eq 2 ] || fail "$revisions revisions of web, want 2: one restart"
 }
 
-quickstart 0 kick-webhook-tls
-quickstart 1 kick-webhook-cert
+# clean_up ends the quickstart, and checks what goes and what stays.
+clean_up() {
+  cd "$checkout"
+  follow docs/quickstart.md '5. Clean up'
+  [ -z "$(kubectl get deployments,validatingwebhookconfigurations -A -l app.kubernetes.io/instance=kick -o name)" ] ||
+    fail "KICK is still there"
+  [ -n "$(kubectl get kickledgers -n kick-system -o name)" ] || fail "the ledgers are gone"
+}
+
+# update edits the manager and installs again. The tree is dirty both times, so the version is the same.
+update() {
+  local before
+  echo '// An edit.' >>cmd/manager/main.go
+  enter "make install HELM_FLAGS='--set replicas=1'"
+  before=$(manager_image)
+  echo 'func init() { println("the code has changed") }' >>cmd/manager/main.go
+  enter 'make install'
+  [ "$(manager_image)" != "$before" ] || fail "changed code has kept the image $before"
+  kubectl logs -n kick-system -l app.kubernetes.io/instance=kick --tail=-1 | grep 'the code has changed' || fail "old code runs"
+  [ "$(kubectl get deployment kick -n kick-system -o 'jsonpath={.spec.replicas}')" = 1 ] || fail "the earlier value of replicas is lost"
+  git checkout --quiet cmd/manager/main.go
+}
+
+git clone --quiet "file://$origin" "$checkout"
+cd "$checkout"
+
+printf '\n=== README.md\n'
+enter "$(commands README.md 'Try it' | grep -vE '^make test( |$)')"
+new_cluster 0
+# This cluster is not kind, k3d or minikube, so the command without IMAGE has to say what to set.
+if refusal=$(enter "$(commands README.md Install | grep -v IMAGE=)" 2>&1) || [[ $refusal != *"make install IMAGE="* ]]; then
+  fail "$refusal"$'\n'"want a refusal that asks for IMAGE"
+fi
+echo "$refusal"
+enter "$(commands README.md Install | grep IMAGE= | yours)"
+
+printf '\n=== docs/quickstart.md in the checkout, without cert-manager\n'
+name_image
+follow docs/quickstart.md '1. Install'
+pulled
+kubectl get secret kick-webhook-tls -n kick-system
+first_restart
+update
+clean_up
+enter 'make uninstall'
+
+printf '\n=== The packaged chart outside the checkout, with cert-manager\n'
+new_cluster 1
+name_image
+PLATFORMS=linux/$(go env GOARCH) follow docs/installation.md 'Package the chart'
+cp -R dist "$work/elsewhere"
+cd "$work/elsewhere"
+ln -s "$HELM" "$work/tools/helm"
+tar -xzf kubectl-kick_*_linux_*.tar.gz -C "$work/tools"
+follow docs/installation.md 'Install the package'
+pulled
+kubectl get secret kick-webhook-cert -n kick-system
+first_restart
+clean_up
