@@ -110,7 +110,7 @@ func checkManager(ctx context.Context, e *examination) {
 		return
 	}
 	if manager == nil {
-		e.found(Problem, "install KICK: helm install kick charts/kick --namespace kick-system --create-namespace --wait; "+
+		e.found(Problem, "install KICK: `make install` in a checkout, or `helm install kick` with the chart of a release; "+
 			"if it is installed elsewhere, say so with --kick-namespace",
 			"there is no KICK in namespace %s%s", e.Namespace, elsewhere(ctx, e))
 		return
