@@ -13,10 +13,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 func main() {
-	in := installer{out: os.Stdout}
+	in := installer{out: os.Stdout, pause: 5 * time.Second}
 	flag.StringVar(&in.version, "version", "dev", "version to stamp")
 	flag.StringVar(&in.image, "image", "", "registry/repository to push to; kind, k3d and minikube need none")
 	flag.StringVar(&in.namespace, "namespace", "kick-system", "namespace of the release")
@@ -49,6 +50,8 @@ type installer struct {
 	version, image, namespace string
 	helmFlags                 []string
 	out                       io.Writer
+	// pause parts two runs of the doctor.
+	pause time.Duration
 }
 
 // install decides everything before it builds, so that a user who has to set something learns it at once.
@@ -107,7 +110,7 @@ func (in installer) build(ctx context.Context, way route) (string, error) {
 		return "", err
 	}
 	err := in.run(ctx, "go", "run", "./hack/release", "-trial", "-version", in.version, "-platforms", way.platforms(), "-helm", helm,
-		"-out", built)
+		"-image", way.repository, "-out", built)
 	if err != nil {
 		return "", err
 	}
@@ -118,13 +121,22 @@ func (in installer) build(ctx context.Context, way route) (string, error) {
 	return charts[0], nil
 }
 
+// doctorRuns gives the cluster time. Right after an update, the Service of the webhooks can still lead to a Pod that has ended.
+const doctorRuns = 3
+
 // examine runs the doctor. The advice on the PATH comes also after a problem, whose remedy may need the plugin.
 func (in installer) examine(ctx context.Context, target cluster) error {
 	in.say("\nkubectl kick doctor")
-	found := in.run(ctx, plugin, "doctor", "--context", target.context, "--kick-namespace", in.namespace)
+	doctor := []string{"doctor", "--context", target.context, "--kick-namespace", in.namespace}
+	found := in.run(ctx, plugin, doctor...)
+	for run := 1; found != nil && run < doctorRuns && ctx.Err() == nil; run++ {
+		in.say("\nThe cluster may still be settling, so the doctor looks again in %s", in.pause)
+		time.Sleep(in.pause)
+		found = in.run(ctx, plugin, doctor...)
+	}
 	in.say("\nTo use `kubectl kick`, put the plugin on your PATH:\n  export PATH=\"$PWD/bin:$PATH\"")
 	if found != nil {
-		return fmt.Errorf("KICK is installed, but the doctor is not content: %w", found)
+		return fmt.Errorf("KICK is installed, but the doctor has found a problem: %w", found)
 	}
 	return nil
 }

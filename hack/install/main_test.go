@@ -126,7 +126,7 @@ func TestLoadersGetTheImageThatHelmAsksFor(t *testing.T) {
 			c.helmFlags = []string{"--set", "replicas=3"}
 			calls, tag := c.installed()
 			want := fmt.Sprintf(`make build bin/helm VERSION=v1-dirty
-go run ./hack/release -trial -version v1-dirty -platforms linux/amd64 -helm bin/helm -out bin/install
+go run ./hack/release -trial -version v1-dirty -platforms linux/amd64 -helm bin/helm -image kick.invalid/kick -out bin/install
 %[1]s bin/install/loaded.tar
 helm upgrade --install kick bin/install/kick-1.tgz --kube-context %[2]s --namespace tools --create-namespace --reset-then-reuse-values --wait --set replicas=3 --set-string image.repository=kick.invalid/kick,image.tag=%[3]s,image.digest=,image.pullPolicy=IfNotPresent
 kubectl-kick doctor --context %[2]s --kick-namespace tools
@@ -212,6 +212,12 @@ func TestAFailedStepFailsTheInstallation(t *testing.T) {
 			wantError(t, c.install(t.Context()), advice)
 		})
 	}
+}
+
+func TestAProblemThatPassesFailsNothing(t *testing.T) {
+	c := newCheckout(t, "kind-dev", kindNode)
+	c.write(plugin, "#!/bin/sh\n[ -e looked ] && exit 0\n: >looked\nexit 1\n")
+	c.must(c.install(t.Context()))
 }
 
 func TestUninstallNamesEveryCRDThatStays(t *testing.T) {
