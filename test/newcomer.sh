@@ -134,7 +134,7 @@ clean_up() {
   follow docs/quickstart.md '5. Clean up'
   [ -z "$(kubectl get deployments,validatingwebhookconfigurations -A -l app.kubernetes.io/instance=kick -o name)" ] ||
     fail "KICK is still there"
-  [ -n "$(kubectl get kickledgers -n kick-system -o name)" ] || fail "the ledgers are gone"
+  kubectl get secret kick-fingerprint-key -n kick-system
 }
 
 # update edits the manager and installs again. The tree is dirty both times, so the version is the same.
@@ -171,8 +171,10 @@ pulled
 kubectl get secret kick-webhook-tls -n kick-system
 first_restart
 update
-clean_up
+# KICK drops the ledger of a deleted namespace, so this comes before the quickstart's own end.
 enter 'make uninstall'
+[ -n "$(kubectl get kickledgers -n kick-system -o name)" ] || fail "the ledgers are gone"
+clean_up
 
 printf '\n=== The packaged chart outside the checkout, with cert-manager\n'
 new_cluster 1
