@@ -73,7 +73,7 @@ func (in installer) install(ctx context.Context) error {
 	}
 	in.say("Image:     %s", way)
 	if len(way.unsupported) > 0 {
-		in.say("Warning: KICK does not run on %s. Keep it off these nodes with the chart's nodeSelector.", strings.Join(way.unsupported, ", "))
+		in.say("Warning: KICK does not run on %s. Set the chart's nodeSelector to avoid them.", strings.Join(way.unsupported, ", "))
 	}
 	if err := way.checkLoader(); err != nil {
 		return err
