@@ -633,7 +633,7 @@ spec:
       app.kubernetes.io/name: "kick"
       app.kubernetes.io/instance: "kick"
   strategy:
-    # A new Pod is ready before an old one goes, so that admission is answered throughout.
+    # A new Pod is ready before an old one goes, so that some replica can answer admission.
     type: RollingUpdate
     rollingUpdate:
       maxSurge: 1

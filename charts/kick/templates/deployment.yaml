@@ -16,7 +16,7 @@ spec:
       {{- include "kick.selectorLabels" . | nindent 6 }}
   strategy:
     {{- if .Values.leaderElection.enabled }}
-    # A new Pod is ready before an old one goes, so that admission is answered throughout.
+    # A new Pod is ready before an old one goes, so that some replica can answer admission.
     type: RollingUpdate
     rollingUpdate:
       maxSurge: 1
