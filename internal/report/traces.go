@@ -219,4 +219,6 @@ func (t *Traces) span(ctx context.Context, name string, from, to time.Time, attr
 }
 
 // dated dates a span or an event as a stored request would. The version of the request that KICK has just written is more precise.
-func dated(instant time.Time) trace.SpanEventOption { return trace.WithTimestamp(instant.Truncate(time.Microsecond)) }
+func dated(instant time.Time) trace.SpanEventOption {
+	return trace.WithTimestamp(instant.Truncate(time.Microsecond))
+}
