@@ -15,7 +15,8 @@ const firstLook = 5 * time.Second
 // respite is how much longer a workload needs no pass, because it only does what this process has just asked of it.
 func (a attempts) respite(target *workload.Workload, present *v1alpha1.KickRequest, now time.Time) time.Duration {
 	left := a.issuedAt.Add(firstLook).Sub(now)
-	if left <= 0 || left > firstLook || present == nil || present.UID != a.request || present.Status.ObservedGeneration < present.Generation {
+	if left <= 0 || left > firstLook || present == nil || present.UID != a.request ||
+		present.Status.ObservedGeneration < present.Generation {
 		return 0
 	}
 	restart := present.Status.CurrentRollout

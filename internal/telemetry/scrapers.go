@@ -97,7 +97,8 @@ func (s scrapers) review(ctx context.Context, token string, wanted *authorizatio
 	}
 	user := who.Status.User
 	right := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
-		User: user.Username, UID: user.UID, Groups: user.Groups, Extra: map[string]authorizationv1.ExtraValue{}, NonResourceAttributes: wanted,
+		User: user.Username, UID: user.UID, Groups: user.Groups, Extra: map[string]authorizationv1.ExtraValue{},
+		NonResourceAttributes: wanted,
 	}}
 	for name, values := range user.Extra {
 		right.Spec.Extra[name] = authorizationv1.ExtraValue(values)

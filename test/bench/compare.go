@@ -105,7 +105,8 @@ func (c Comparison) Markdown(out io.Writer) {
 		case f.most > 0:
 			target, met = "≤ "+quantity(f.most, f.unit), yesIf(this <= f.most)
 		}
-		fmt.Fprintf(out, "| %s | %s | %s | %.2f | %s | %s |\n", f.name, quantity(other, f.unit), quantity(this, f.unit), this/other, target, met)
+		fmt.Fprintf(out, "| %s | %s | %s | %.2f | %s | %s |\n",
+			f.name, quantity(other, f.unit), quantity(this, f.unit), this/other, target, met)
 	}
 	fmt.Fprintln(out)
 }
