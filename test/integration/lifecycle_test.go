@@ -38,8 +38,10 @@ func ownedBy(w *appsv1.Deployment) []metav1.OwnerReference {
 }
 
 // nextSecond waits for the next second. The API server dates in whole seconds, so the next write then has a later date.
-func nextSecond() {
-	next := time.Now().Truncate(time.Second).Add(time.Second)
+func nextSecond() { awaitSecondAfter(time.Now()) }
+
+func awaitSecondAfter(at time.Time) {
+	next := at.Truncate(time.Second).Add(time.Second)
 	Eventually(time.Now).WithPolling(10 * time.Millisecond).Should(BeTemporally(">=", next))
 }
 

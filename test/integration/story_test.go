@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -180,9 +181,11 @@ func adoptedWeb(ctx context.Context) (namespace string, source *corev1.Secret, w
 var barriers int
 
 // barrier returns when KICK has dealt with whatever happened in the namespaces before: a canary that changed after it
-// has been restarted. It stands in for "wait, and nothing happens".
+// has been restarted. It stands in for "wait, and nothing happens". What follows also has a later date than what came before, although
+// Kubernetes dates in whole seconds.
 func barrier(ctx context.Context, namespaces ...string) {
 	GinkgoHelper()
+	defer awaitSecondAfter(time.Now())
 	barriers++
 	name := fmt.Sprintf("canary-%d", barriers)
 	var sources, canaries []client.Object
