@@ -20,6 +20,7 @@ import (
 	"github.com/kick-dev/kick/controllers"
 	"github.com/kick-dev/kick/internal/cluster/apiserver"
 	"github.com/kick-dev/kick/internal/cluster/certificate"
+	"github.com/kick-dev/kick/internal/cluster/lean"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/watching"
@@ -34,9 +35,11 @@ type replica struct {
 	options options
 	config  *rest.Config
 	sources *source.Cache
-	clock   *servertime.Clock
-	watches *watching.Watches
-	traces  *report.Traces
+	// requests watches the requests of all namespaces.
+	requests *lean.Requests
+	clock    *servertime.Clock
+	watches  *watching.Watches
+	traces   *report.Traces
 	// server requests non-resource paths such as /readyz. kinds maps the kinds that the API server serves.
 	server rest.Interface
 	kinds  meta.RESTMapper
@@ -68,6 +71,9 @@ func newReplica(o options, traces *report.Traces) (*replica, error) {
 	if r.kinds, err = apiutil.NewDynamicRESTMapper(config, connections); err != nil {
 		return nil, fmt.Errorf("set up the discovery of kinds: %w", err)
 	}
+	if r.requests, err = lean.NewRequests(config, connections); err != nil {
+		return nil, err
+	}
 	answers, err := discovery.NewDiscoveryClientForConfigAndClient(config, connections)
 	if err != nil {
 		return nil, fmt.Errorf("set up the clock: %w", err)
@@ -95,6 +101,9 @@ func (r *replica) discover(ctx context.Context) error {
 func (r *replica) assemble() error {
 	settings := managerOptions(r.options, r.sources)
 	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return r.kinds, nil }
+	if len(r.options.watchNamespaces) == 0 { // The cache does not tell the informer of a single namespace which one that is.
+		settings.Cache.NewInformer = r.requests.Serving(settings.Cache.NewInformer)
+	}
 	err := r.serveSelfSigned(&settings)
 	if err != nil {
 		return fmt.Errorf("set up the certificate: %w", err)

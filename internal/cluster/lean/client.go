@@ -1,5 +1,5 @@
-// Package lean writes requests and ledgers without reading them back. The API server answers a write with the whole object, and
-// decoding that JSON costs more than the rest of the write.
+// Package lean spares KICK most of the JSON of its own kinds, which have no protobuf. It writes requests and ledgers without reading them
+// back, and parses each event of a request once.
 package lean
 
 import (
@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"reflect"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -20,7 +21,10 @@ import (
 // onlyMetadata asks for the answer that client-go's metadata client asks for.
 const onlyMetadata = runtime.ContentTypeProtobuf + ";as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
 
-// Client is a client whose creations and updates of requests and ledgers fill in only what the API server assigns.
+const requests = "kickrequests"
+
+// Client is a client whose creations and updates of requests and ledgers fill in only what the API server assigns. Decoding the whole
+// answer would cost more than the rest of the write.
 type Client struct {
 	client.Client
 	api rest.Interface
@@ -28,20 +32,25 @@ type Client struct {
 
 // Wrap returns a client that leaves all other calls to the given one.
 func Wrap(other client.Client, config *rest.Config, connections *http.Client) (*Client, error) {
+	api, err := newAPI(config, connections)
+	return &Client{Client: other, api: api}, err
+}
+
+func newAPI(config *rest.Config, connections *http.Client) (rest.Interface, error) {
 	config = metadata.ConfigFor(config)
 	config.GroupVersion, config.APIPath = &v1alpha1.GroupVersion, "/apis"
 	api, err := rest.RESTClientForConfigAndClient(config, connections)
 	if err != nil {
 		return nil, fmt.Errorf("set up the client for requests and ledgers: %w", err)
 	}
-	return &Client{Client: other, api: api}, nil
+	return api, nil
 }
 
 // namesOf returns the kind and resource of an object, empty for one that this package does not write.
 func namesOf(object client.Object) (kind, resource string) {
 	switch object.(type) {
 	case *v1alpha1.KickRequest:
-		return "KickRequest", "kickrequests"
+		return "KickRequest", requests
 	case *v1alpha1.KickLedger:
 		return "KickLedger", "kickledgers"
 	default:
@@ -75,12 +84,12 @@ type status struct {
 
 // Update implements client.SubResourceWriter.
 func (s status) Update(ctx context.Context, object client.Object, options ...client.SubResourceUpdateOption) error {
-	if kind, _ := namesOf(object); kind == "" {
+	asked := (&client.SubResourceUpdateOptions{}).ApplyOptions(options)
+	onlyOwner := client.SubResourceUpdateOptions{UpdateOptions: client.UpdateOptions{FieldManager: asked.FieldManager}}
+	if kind, _ := namesOf(object); kind == "" || !reflect.DeepEqual(*asked, onlyOwner) {
 		return s.SubResourceWriter.Update(ctx, object, options...)
 	}
-	parameters := (&client.SubResourceUpdateOptions{}).ApplyOptions(options).AsUpdateOptions()
-	request := s.api.Put().Name(object.GetName()).SubResource("status")
-	return send(ctx, request.SpecificallyVersionedParams(parameters, metav1.ParameterCodec, metav1.SchemeGroupVersion), object)
+	return send(ctx, s.api.Put().Name(object.GetName()).SubResource("status").Param("fieldManager", asked.FieldManager), object)
 }
 
 func send(ctx context.Context, request *rest.Request, object client.Object) error {
