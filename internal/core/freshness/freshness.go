@@ -156,7 +156,7 @@ func Judge(changes Changes, evidence Evidence) Verdict {
 	}
 	if evidence.allOfRevision() {
 		if !evidence.RevisionRead && !evidence.predates(open) {
-			return Verdict{Outcome: NeedsRevision}
+			return judgeUnrevised(open, evidence)
 		}
 		// A revision that may have been recreated around older Pods counts only after the Pods were read.
 		if rest := open.filter(evidence.hasNotRevised); len(rest) > 0 || evidence.PodsRead || !evidence.Waited {
@@ -167,6 +167,15 @@ func Judge(changes Changes, evidence Evidence) Verdict {
 		return Verdict{Outcome: Fresh}
 	}
 	return judgePods(changes, open, evidence)
+}
+
+// judgeUnrevised asks for the revision, unless the Pods provably lack all changes that no request has judged yet. A restart is due then,
+// and it also brings whatever else they may lack.
+func judgeUnrevised(open Changes, evidence Evidence) Verdict {
+	if news := open.Without(evidence.Judged); len(news) > 0 && !evidence.PodsRead && evidence.predates(news) && evidence.ranBefore(news) {
+		return Verdict{Outcome: Stale, Stale: news}
+	}
+	return Verdict{Outcome: NeedsRevision}
 }
 
 // judgePods judges those of the changes that no proof of the template covers.

@@ -56,6 +56,9 @@ func TestJudge(t *testing.T) {
 	carried := func(source deps.Source, seconds float64) func(*freshness.Evidence) {
 		return func(e *freshness.Evidence) { e.Carried.Changes = freshness.Changes{source: at(seconds)} }
 	}
+	judged := func(source deps.Source, seconds float64) func(*freshness.Evidence) {
+		return func(e *freshness.Evidence) { e.Judged.Changes = freshness.Changes{source: at(seconds)} }
+	}
 	rolledOut := func(seconds float64) func(*freshness.Evidence) {
 		return func(e *freshness.Evidence) { e.Rollout.RevisedBy = at(seconds) }
 	}
@@ -81,6 +84,18 @@ func TestJudge(t *testing.T) {
 		"later than a Pod is known to run since": {
 			changes: freshness.Changes{db: at(31), cfg: at(32)}, evidence: evidence(running(30)),
 			want: freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{db: at(31), cfg: at(32)}},
+		},
+		"a new one that a Pod provably lacks, beside one that was judged": {
+			changes: freshness.Changes{db: at(31), cfg: at(5)}, evidence: evidence(unread, running(30), rolledOut(11), judged(cfg, 5)),
+			want: freshness.Verdict{Outcome: freshness.Stale, Stale: freshness.Changes{db: at(31)}},
+		},
+		"a new one that the Pods may carry, beside one that was judged": {
+			changes: freshness.Changes{db: at(29), cfg: at(5)}, evidence: evidence(unread, running(30), rolledOut(11), judged(cfg, 5)),
+			want: freshness.Verdict{Outcome: freshness.NeedsRevision},
+		},
+		"judged before, which is no proof": {
+			changes: freshness.Changes{cfg: at(5)}, evidence: evidence(unread, running(30), rolledOut(11), judged(cfg, 5)),
+			want: freshness.Verdict{Outcome: freshness.NeedsRevision},
 		},
 		"one of them no later than a Pod is known to run since": {
 			changes: freshness.Changes{db: at(31), cfg: at(30)}, evidence: evidence(running(30)),
