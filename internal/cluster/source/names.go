@@ -29,7 +29,7 @@ func metadataList(kind v1alpha1.SourceKind) *metav1.PartialObjectMetadataList {
 	return &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: string(kind) + "List"}}
 }
 
-// indexNamespaces adds the index of namespaces at its first use. Only patterns need it, and it takes memory for every source.
+// indexNamespaces adds the index of namespaces at its first use. It takes memory for every source, and a standby replica never needs it.
 func (c *Cache) indexNamespaces(kind v1alpha1.SourceKind) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,5 +1,5 @@
 // Package source reads Secrets and ConfigMaps: their metadata from a cache that holds nothing else, their content by
-// one targeted read at a time. Content is digested at once and never kept.
+// targeted reads. Content is digested at once and never kept.
 package source
 
 import (
@@ -144,7 +144,11 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 	if err != nil {
 		return observation.Sight{}, false, fmt.Errorf("read %s: %w", key, err)
 	}
-	content := kinds[key.Kind].content(object)
+	return sightOf(key.Kind, object, under), true, nil
+}
+
+func sightOf(kind v1alpha1.SourceKind, object client.Object, under fingerprint.Key) observation.Sight {
+	content := kinds[kind].content(object)
 	return observation.Sight{
 		ResourceVersion: object.GetResourceVersion(),
 		LastWrite:       LastWrite(object),
@@ -158,7 +162,7 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 		Vital:             vital[content.Type],
 		Immutable:         content.Immutable,
 		CertificateEndsAt: observation.CertificateEnd(content.Data[corev1.TLSCertKey]),
-	}, true, nil
+	}
 }
 
 // Lacks returns the first of the keys that a source does not have, empty for none. It reads the source from the API server.
