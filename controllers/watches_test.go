@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -61,6 +62,9 @@ func TestEachEventQueuesTheKeysThatItConcerns(t *testing.T) {
 	enters := func(phase v1alpha1.Phase) happening {
 		return updated(owned, func(r *v1alpha1.KickRequest) { r.Status.Phase = phase })
 	}
+	edited := func(change func(*appsv1.Deployment)) happening {
+		return updated(s.deployment("web"), func(d *appsv1.Deployment) { d.Generation++; change(d) })
+	}
 	type keys struct{ sources, workloads, policies, notifications int }
 	for name, tc := range map[string]struct {
 		happening
@@ -75,14 +79,23 @@ func TestEachEventQueuesTheKeysThatItConcerns(t *testing.T) {
 		"the fingerprint key is there at the start": {happening{after: secret("kick-system", ledger.KeySecret), initial: true}, keys{sources: 1}},
 		"the fingerprint key is written":            {touched(secret("kick-system", ledger.KeySecret)), keys{sources: 1}},
 		"a workload is written":                     {touched(s.deployment("web")), keys{workloads: 1}},
-		"a workload is recreated":                   {recreated(s.deployment("web")), keys{sources: 1, workloads: 1, policies: 1}},
-		"a policy is recreated":                     {recreated(get(s, "all", &v1alpha1.KickPolicy{})), keys{sources: 1, workloads: 1, policies: 1}},
-		"a request is recreated":                    {recreated(owned), keys{workloads: 1}},
-		"a request is orphaned":                     {updated(owned, func(r *v1alpha1.KickRequest) { r.OwnerReferences = nil }), keys{workloads: 1}},
-		"a request is deleted":                      {happening{before: owned}, keys{workloads: 1, notifications: 1}},
-		"a request waits for the gate":              {enters(v1alpha1.PhaseWaitingForGate), keys{notifications: 1}},
-		"a request waits for its owner":             {enters(v1alpha1.PhaseWaitingForOwner), keys{workloads: 1, notifications: 1}},
-		"a request waits for a sync":                {enters(v1alpha1.PhaseWaitingForApplicationSync), keys{workloads: 1, notifications: 1}},
+		"a workload is stamped": {edited(func(d *appsv1.Deployment) {
+			d.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: "now"}
+			d.Annotations = map[string]string{"deployment.kubernetes.io/revision": "2"}
+		}), keys{workloads: 1}},
+		"a workload is annotated": {edited(func(d *appsv1.Deployment) { d.Annotations = map[string]string{"a": ""} }), keys{1, 1, 1, 0}},
+		"its Pods are annotated": {
+			edited(func(d *appsv1.Deployment) { d.Spec.Template.Annotations = map[string]string{"a": ""} }), keys{1, 1, 1, 0},
+		},
+		"its Pods lose their source":    {edited(func(d *appsv1.Deployment) { d.Spec.Template.Spec.Containers = nil }), keys{1, 1, 1, 0}},
+		"a workload is recreated":       {recreated(s.deployment("web")), keys{sources: 1, workloads: 1, policies: 1}},
+		"a policy is recreated":         {recreated(get(s, "all", &v1alpha1.KickPolicy{})), keys{sources: 1, workloads: 1, policies: 1}},
+		"a request is recreated":        {recreated(owned), keys{workloads: 1}},
+		"a request is orphaned":         {updated(owned, func(r *v1alpha1.KickRequest) { r.OwnerReferences = nil }), keys{workloads: 1}},
+		"a request is deleted":          {happening{before: owned}, keys{workloads: 1, notifications: 1}},
+		"a request waits for the gate":  {enters(v1alpha1.PhaseWaitingForGate), keys{notifications: 1}},
+		"a request waits for its owner": {enters(v1alpha1.PhaseWaitingForOwner), keys{workloads: 1, notifications: 1}},
+		"a request waits for a sync":    {enters(v1alpha1.PhaseWaitingForApplicationSync), keys{workloads: 1, notifications: 1}},
 	} {
 		got := keys{queued(s, s.Changes, tc.happening), queued(s, s.Restarts, tc.happening), queued(s, s.Policies, tc.happening), queued(s, s.Notifications, tc.happening)}
 		if got != tc.want {

@@ -21,7 +21,7 @@ type rule = queue.Rule[source.Key]
 // Loop describes the controller and its watches.
 func (c *Controller) Loop() queue.Loop[source.Key] {
 	watches := slices.Concat(
-		rule{Keys: c.consumedBy, Matters: queue.Redescribed}.On(workload.Objects()...),
+		rule{Keys: c.consumedBy, Matters: workload.Redescribed}.On(workload.Objects()...),
 		rule{Keys: c.consumedInReachOf, Matters: queue.Respecified}.On(c.Scopes.PolicyObjects()...),
 	)
 	for _, kind := range source.Kinds() {

@@ -18,13 +18,13 @@ type rule = queue.Rule[types.NamespacedName]
 
 // Loop describes the controller and its watches.
 func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
-	counted := append(workload.Objects(), source.Objects()...)
 	return queue.Loop[types.NamespacedName]{
 		Name: "kickpolicy", Reconciler: queue.RetryRaces(r.reconcile), Waker: &r.Waker,
 		LogValues: func(name types.NamespacedName) []any { return []any{"policy", name.String()} },
 		Watches: slices.Concat(
 			rule{Keys: r.withSiblings, Matters: queue.Respecified}.On(r.Scopes.PolicyObjects()...),
-			rule{Keys: r.inReachOf, Matters: queue.Redescribed, SkipInitial: true}.On(counted...),
+			rule{Keys: r.inReachOf, Matters: queue.Redescribed, SkipInitial: true}.On(source.Objects()...),
+			rule{Keys: r.inReachOf, Matters: workload.Redescribed, SkipInitial: true}.On(workload.Objects()...),
 		),
 	}
 }

@@ -94,8 +94,7 @@ func Respecified(before, after client.Object) bool {
 	return before.GetUID() != after.GetUID() || before.GetGeneration() != after.GetGeneration() || Relabelled(before, after)
 }
 
-// Redescribed is Respecified for workloads and sources, which policies also tell by their annotations and owners. Only a Deployment
-// raises its generation for an annotation.
+// Redescribed is Respecified for sources, which policies also tell by their annotations and owners.
 func Redescribed(before, after client.Object) bool {
 	same := func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }
 	return Respecified(before, after) || !maps.Equal(before.GetAnnotations(), after.GetAnnotations()) ||

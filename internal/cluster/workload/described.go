@@ -1,8 +1,16 @@
 package workload
 
 import (
-	"k8s.io/utils/ptr"
+	"maps"
+	"reflect"
+	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/displaced"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -23,3 +31,33 @@ func (w *Workload) Owner() (name string) {
 	}
 	return name
 }
+
+// Redescribed reports whether an update of a cached workload matters to the policies that select it, or changes its sources. A stamp
+// does neither, and nor do scaling and the annotations that a controller keeps about its rollouts.
+func Redescribed(before, after client.Object) bool {
+	old, _ := Of(before)
+	now, _ := Of(after)
+	sameOwner := func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }
+	if old.UID() != now.UID() || !maps.Equal(old.Labels(), now.Labels()) ||
+		!sameInstructions(before.GetAnnotations(), after.GetAnnotations()) ||
+		!slices.EqualFunc(before.GetOwnerReferences(), after.GetOwnerReferences(), sameOwner) {
+		return true
+	}
+	return old.Generation() != now.Generation() && !(maps.Equal(old.PodLabels(), now.PodLabels()) &&
+		sameInstructions(old.TemplateAnnotations(), now.TemplateAnnotations()) && reflect.DeepEqual(old.PodSpecs(), now.PodSpecs()))
+}
+
+// sameInstructions compares annotations, except for those that every restart changes.
+func sameInstructions(before, after map[string]string) bool {
+	within := func(some, others map[string]string) bool {
+		for name, value := range some {
+			if other, has := others[name]; (!has || other != value) && !slices.Contains(ofRestarts, name) {
+				return false
+			}
+		}
+		return true
+	}
+	return within(before, after) && within(after, before)
+}
+
+var ofRestarts = []string{v1alpha1.RestartedAtAnnotation, displaced.Annotation, "deployment.kubernetes.io/revision"}
