@@ -121,6 +121,13 @@ func (g *Gathering) rested() time.Duration {
 	return g.Sighting.rest(g.Workload, g.Local.Now()) - restedAfter
 }
 
+// still reports whether the Pods have been the same for so long that a lagging list shows them. A new process has not seen any workload
+// rest yet, and goes by the date of its status.
+func (g *Gathering) still() bool {
+	moved := g.Workload.LastMove()
+	return g.rested() > 0 || g.trustsCache && !moved.IsZero() && g.Now().Sub(moved) > restedAfter+time.Second
+}
+
 // Supply reads a fact that the decision lacks. The caller answers NeedRoom and NeedPeers itself.
 func (g *Gathering) Supply(ctx context.Context, need assess.Need) (err error) {
 	evidence := &g.Facts.Evidence
@@ -136,7 +143,7 @@ func (g *Gathering) Supply(ctx context.Context, need assess.Need) (err error) {
 		g.Notes.generation, g.Notes.revision = g.Workload.Generation(), evidence.Revision
 	case assess.NeedPods:
 		// A lagging list is quicker and can show that a Pod is stale. The decision asks again before it calls all Pods fresh.
-		err = g.supplyPods(ctx, !evidence.PodsRead && g.rested() > 0)
+		err = g.supplyPods(ctx, !evidence.PodsRead && g.still())
 	case assess.NeedStragglers:
 		g.Facts.Stragglers, err = g.inspection.Stragglers(ctx, evidence.Revision)
 	case assess.NeedObstacle:

@@ -1,6 +1,9 @@
 package workload
 
 import (
+	"cmp"
+	"time"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -9,6 +12,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/intern"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -23,7 +27,7 @@ func Slim(object any) (any, error) {
 	if !ok {
 		return object, nil
 	}
-	held := workload.stampHeld()
+	held, moved := workload.stampHeld(), workload.LastMove()
 	slimMetadata(cached)
 	if held {
 		cached.SetManagedFields(heldByAnother)
@@ -33,7 +37,19 @@ func Slim(object any) (any, error) {
 		selector.MatchLabels = intern.Map(selector.MatchLabels)
 	}
 	slimTemplate(workload.template())
+	workload.template().CreationTimestamp.Time = moved
 	return object, nil
+}
+
+// LastMove is the API server's date of the last write of the status, zero if unknown. A slimmed workload keeps it in the otherwise unused
+// creation date of its template.
+func (w *Workload) LastMove() (last time.Time) {
+	for _, entry := range w.object.GetManagedFields() {
+		if entry.Subresource == "status" && entry.Time != nil {
+			last = instant.Latest(last, entry.Time.Time)
+		}
+	}
+	return cmp.Or(last, w.template().CreationTimestamp.Time)
 }
 
 func slimTemplate(template *corev1.PodTemplateSpec) {

@@ -109,6 +109,17 @@ func slim(t *testing.T, object *appsv1.Deployment) *appsv1.Deployment {
 	return got.(*appsv1.Deployment)
 }
 
+// An informer may slim an object twice.
+func TestSlimKeepsTheDateOfTheStatus(t *testing.T) {
+	moved, full := metav1.Unix(1000, 0), webWithSidecars("web")
+	digest := rollout.Digest(&full.Spec.Template)
+	full.ManagedFields = []metav1.ManagedFieldsEntry{{Subresource: "status", Time: &moved}, {Time: new(metav1.Unix(2000, 0))}}
+	cached, _ := workload.Of(slim(t, slim(t, full)))
+	if got := cached.LastMove(); !got.Equal(moved.Time) || rollout.Digest(&full.Spec.Template) != digest {
+		t.Errorf("the status is of %s, want %s, with the same digest of the template", got, moved)
+	}
+}
+
 func TestSlimLeavesOutContainersThatReadNoSource(t *testing.T) {
 	full := webWithSidecars("web")
 	want := full.DeepCopy()
