@@ -33,8 +33,11 @@ func (p *pass) announce(ctx context.Context, old, stored *v1alpha1.KickRequest, 
 	if !moved {
 		return
 	}
-	ctrl.LoggerFrom(ctx).Info("request moved", "from", string(old.Status.Phase), "to", string(phase),
-		"reason", after.Reason, "message", after.Message)
+	log := ctrl.LoggerFrom(ctx)
+	if before == nil && after.Reason == v1alpha1.ReasonAlreadyFresh { // A first start would write this line for every workload.
+		log = log.V(1)
+	}
+	log.Info("request moved", "from", string(old.Status.Phase), "to", string(phase), "reason", after.Reason, "message", after.Message)
 	switch phase {
 	case v1alpha1.PhaseSucceeded:
 		p.Metrics.Restarted(target.Key.Kind, report.OutcomeSucceeded)
