@@ -40,6 +40,7 @@ func run(o options) error {
 		fmt.Println(version)
 		return nil
 	}
+	process.SaveMemory()
 	ctrl.SetLogger(telemetry.NewLogger(&o.logging))
 	ctx := ctrl.SetupSignalHandler()
 	probes, err := readiness.ServeProbes(o.probeAddress)

@@ -1,4 +1,5 @@
-// Package process holds what the manager asks of its operating system: the node's clock, and a new start after a lost lead.
+// Package process holds what the manager asks of its operating system and of Go: the node's clock, the pace of garbage collection, and
+// a new start after a lost lead.
 package process
 
 import (

@@ -1,0 +1,17 @@
+package process
+
+import (
+	"os"
+	"runtime/debug"
+)
+
+// heapGrowth is by how many percent the heap grows between two collections. The manager idles most of the time and holds its memory all
+// the time, so it spends more CPU time on collections than Go's default of 100 does.
+const heapGrowth = 50
+
+// SaveMemory sets the pace of the garbage collector, unless GOGC does.
+func SaveMemory() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(heapGrowth)
+	}
+}
