@@ -247,7 +247,8 @@ extraVolumes: []
 # Where the manager finds the further volumes, as in a container's volumeMounts.
 extraVolumeMounts: []
 
-# Seconds that a terminating Pod gets to finish its work and release the leader's Lease.
+# Seconds that a terminating Pod gets to finish its work and release the leader's Lease. With more than 10, it
+# first serves its webhooks for five more seconds, until the API server has stopped calling it.
 terminationGracePeriodSeconds: 30
 
 # Limits on evictions of the Pods.

@@ -698,6 +698,11 @@ spec:
         - name: health
           containerPort: 8081
           protocol: TCP
+        # The API server still calls the webhooks of a terminating Pod until it has seen the change of the endpoints.
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 5
         livenessProbe:
           httpGet:
             path: /healthz

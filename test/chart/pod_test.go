@@ -167,6 +167,14 @@ podAnnotations: {kubectl.kubernetes.io/default-container: other, a: b}
 	}
 }
 
+func TestATerminatingPodServesItsWebhooksALittleLonger(t *testing.T) {
+	for values, want := range map[string]bool{`{}`: true, `webhook: {enabled: false}`: false, `terminationGracePeriodSeconds: 10`: false} {
+		if hooks := deployment(t, values).Spec.Template.Spec.Containers[0].Lifecycle; (hooks != nil && hooks.PreStop.Sleep.Seconds == 5) != want {
+			t.Errorf("with %s the hooks are %v, want a pause: %t", values, hooks, want)
+		}
+	}
+}
+
 // A list of variables with a name that comes twice cannot be applied server-side, as Helm and Flux do.
 func TestAddedVariablesTakeThePlaceOfTheCharts(t *testing.T) {
 	d := deployment(t, `{tracing: {endpoint: "http://x"}, extraEnv: [{name: GOMEMLIMIT, value: 100MiB}, {name: POD_NAME, value: me}]}`)

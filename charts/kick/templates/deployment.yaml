@@ -139,6 +139,13 @@ spec:
         - name: health
           containerPort: {{ int .Values.health.port }}
           protocol: TCP
+        {{- if and .Values.webhook.enabled (gt (int .Values.terminationGracePeriodSeconds) 10) }}
+        # The API server still calls the webhooks of a terminating Pod until it has seen the change of the endpoints.
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 5
+        {{- end }}
         livenessProbe:
           httpGet:
             path: /healthz
