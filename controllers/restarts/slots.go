@@ -1,10 +1,9 @@
 package restarts
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
+	"math"
 	"slices"
 	"sync"
 
@@ -164,9 +163,9 @@ func (s *slots) next() (chosen []workload.Key, use *gate.Usage) {
 		return nil, use
 	}
 	for _, urgent := range []bool{true, false} {
-		queues := map[string][]waiter{}
-		for _, w := range s.waiting {
-			if w.claim.Urgent == urgent {
+		queues := map[string][]*waiter{}
+		for i := range s.waiting {
+			if w := &s.waiting[i]; w.claim.Urgent == urgent {
 				queues[w.key.Namespace] = append(queues[w.key.Namespace], w)
 			}
 		}
@@ -195,8 +194,12 @@ func (s *slots) usage() *gate.Usage {
 }
 
 // fairest is the namespace that has the fewest slots.
-func fairest(use *gate.Usage, queues map[string][]waiter) string {
-	return slices.MinFunc(slices.Collect(maps.Keys(queues)), func(a, b string) int {
-		return cmp.Or(cmp.Compare(use.Of(a), use.Of(b)), cmp.Compare(a, b))
-	})
+func fairest(use *gate.Usage, queues map[string][]*waiter) (found string) {
+	fewest := math.MaxInt
+	for namespace := range queues {
+		if held := use.Of(namespace); held < fewest || held == fewest && namespace < found {
+			found, fewest = namespace, held
+		}
+	}
+	return found
 }
