@@ -40,7 +40,7 @@ func run(o options) error {
 		fmt.Println(version)
 		return nil
 	}
-	process.SaveMemory()
+	process.SaveMemory(o.pprofAddress != "" && o.pprofAddress != "0")
 	ctrl.SetLogger(telemetry.NewLogger(&o.logging))
 	ctx := ctrl.SetupSignalHandler()
 	probes, err := readiness.ServeProbes(o.probeAddress)

@@ -31,6 +31,7 @@ func SlimRequest(object any) (any, error) {
 
 func slimStatus(status *v1alpha1.KickRequestStatus) {
 	share(&status.Phase)
+	status.Conditions = slices.Clone(status.Conditions) // The decoder leaves spare capacity.
 	for i := range status.Conditions {
 		condition := &status.Conditions[i]
 		share(&condition.Type, &condition.Reason, &condition.Message)
@@ -53,7 +54,7 @@ func slimStatus(status *v1alpha1.KickRequestStatus) {
 }
 
 func slimHistory(status *v1alpha1.KickRequestStatus) {
-	status.History = slices.Clone(status.History) // The decoder leaves spare capacity.
+	status.History = slices.Clone(status.History)
 	for i := range status.History {
 		share(&status.History[i].Result)
 		slimCovers(status.History[i].Sources, status.Causes)

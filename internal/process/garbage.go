@@ -2,6 +2,7 @@ package process
 
 import (
 	"os"
+	"runtime"
 	"runtime/debug"
 )
 
@@ -9,8 +10,12 @@ import (
 // the time, so it spends more CPU time on collections than Go's default of 100 does.
 const heapGrowth = 50
 
-// SaveMemory sets the pace of the garbage collector, unless GOGC does.
-func SaveMemory() {
+// SaveMemory sets the pace of the garbage collector, unless GOGC does. It also ends the sampling of allocations if no profile is served,
+// because the samples stay for good.
+func SaveMemory(profiled bool) {
+	if !profiled {
+		runtime.MemProfileRate = 0
+	}
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(heapGrowth)
 	}
