@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
 	toolscache "k8s.io/client-go/tools/cache"
@@ -51,6 +52,9 @@ func (r *Requests) Watch(ctx context.Context, options metav1.ListOptions) (watch
 	options.Watch, options.AllowWatchBookmarks = true, true
 	stream, err := r.api.Get().Resource(requests).SetHeader("Accept", runtime.ContentTypeJSON).
 		SpecificallyVersionedParams(&options, metav1.ParameterCodec, metav1.SchemeGroupVersion).Stream(ctx)
+	if utilnet.IsProbableEOF(err) || utilnet.IsTimeout(err) {
+		return watch.NewEmptyWatch(), nil // As in client-go, a broken connection only ends the watch.
+	}
 	if err != nil {
 		return nil, err
 	}

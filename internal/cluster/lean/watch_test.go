@@ -17,11 +17,17 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/lean"
 )
 
+// hangUp stands for a server that closes the connection without an answer.
+const hangUp = 0
+
 func watchOf(t *testing.T, code int, stream string) (watch.Interface, error) {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if want := "/apis/kick.dev/v1alpha1/kickrequests?allowWatchBookmarks=true&resourceVersion=6&watch=true"; r.URL.String() != want {
 			t.Errorf("asked for %s, want %s", r.URL, want)
+		}
+		if code == hangUp {
+			panic(http.ErrAbortHandler)
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(code)
@@ -82,5 +88,15 @@ func TestAWatchEndsAsThatOfClientGoDoes(t *testing.T) {
 func TestARefusedWatchKeepsItsReason(t *testing.T) {
 	if _, err := watchOf(t, http.StatusGone, `{"apiVersion":"v1",`+gone[1:]); !apierrors.IsResourceExpired(err) {
 		t.Errorf("got %v, want that the version has expired", err)
+	}
+}
+
+func TestABrokenConnectionIsNoError(t *testing.T) {
+	events, err := watchOf(t, hangUp, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if event, open := <-events.ResultChan(); open {
+		t.Errorf("got %v, want the end of the watch", event)
 	}
 }
