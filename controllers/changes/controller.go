@@ -129,8 +129,8 @@ func (c *Controller) forgetUnlessConsumed(ctx context.Context, key source.Key) e
 	return c.Ledger.Forget(ctx, key)
 }
 
-// settled reports whether a source has nothing to deliver and needs no read now; again is the pause before a postponed read. Every
-// restart of a consumer queues its sources, so this check must not list the consumers.
+// settled reports whether a source has nothing to deliver and needs no read now; again is the pause before a postponed read. Each
+// consumer queues its sources at the start, so this check must not list the consumers.
 func (c *Controller) settled(key source.Key, metadata *metav1.PartialObjectMetadata) (again time.Duration, settled bool) {
 	record := c.Ledger.Get(key)
 	if !c.canCompare(record) || record.Pending {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -112,6 +113,9 @@ type Reader struct {
 	Cache client.Reader
 	// Live reads from the API server.
 	Live client.Reader
+
+	// listing permits one list of content at a time. Each worker could otherwise hold many megabytes.
+	listing sync.Mutex
 }
 
 // Metadata returns the metadata of a source from the cache, nil if it does not exist.

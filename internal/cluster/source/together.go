@@ -3,6 +3,7 @@ package source
 import (
 	"context"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -22,6 +23,8 @@ const (
 	mostTogether = 16
 	// longestSelector keeps the address of a list within what proxies accept, in bytes before escaping.
 	longestSelector = 4000
+	// listTimeout keeps a list without an answer from holding up the other namespaces.
+	listTimeout = 5 * time.Second
 )
 
 // SightsTogether is Sight for those sources of one namespace that a few lists can read. The caller reads the rest one by one, which
@@ -47,16 +50,24 @@ func (r *Reader) listInto(ctx context.Context, sights map[Key]observation.Sight,
 		return false
 	}
 	options, list := listOfOnly(keys, known.Items), kinds[kind].list()
-	if options == nil || r.Live.List(ctx, list, options) != nil {
+	if options == nil {
 		return false
 	}
-	return nil == meta.EachListItem(list, func(item runtime.Object) error {
+	r.listing.Lock()
+	defer r.listing.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	if r.Live.List(ctx, list, options) != nil {
+		return false
+	}
+	err := meta.EachListItem(list, func(item runtime.Object) error {
 		object := item.(client.Object)
 		if key := KeyOf(kind, object); slices.Contains(keys, key) { // Another one may have been created just now.
 			sights[key] = sightOf(kind, object, under)
 		}
 		return nil
 	})
+	return err == nil
 }
 
 // listOfOnly asks for the sources, no older than their known metadata. A selector cannot name several objects, so it excludes all others.

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strconv"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -26,6 +29,9 @@ type numbered struct {
 	refusal error
 	// answers holds the oldest accepted version and the size of each list of content.
 	answers []string
+	// open counts the lists of content that are under way.
+	open       atomic.Int32
+	overlapped bool
 }
 
 func (n *numbered) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
@@ -44,6 +50,9 @@ func (n *numbered) List(_ context.Context, list client.ObjectList, options ...cl
 				list.Items = append(list.Items, corev1.Secret{ObjectMeta: named(i + 1)})
 			}
 		}
+		n.overlapped = n.overlapped || n.open.Add(1) > 1
+		defer n.open.Add(-1)
+		runtime.Gosched()
 		n.answers = append(n.answers, fmt.Sprintf("%s: %d", asked.Raw.ResourceVersion, len(list.Items)))
 		return n.refusal
 	}
@@ -53,23 +62,38 @@ func (n *numbered) List(_ context.Context, list client.ObjectList, options ...cl
 func TestSourcesAreReadTogetherWithinBounds(t *testing.T) {
 	for name, tc := range map[string]struct {
 		wanted, read int
-		secrets      numbered
+		secrets      *numbered
 		answers      []string
 	}{
-		"too few for a list":    {3, 0, numbered{count: 30}, nil},
-		"some among others":     {10, 10, numbered{count: 30}, []string{"10: 11"}},
-		"too many for one list": {35, 32, numbered{count: 40}, []string{"16: 17", "32: 17"}},
-		"too many others":       {10, 0, numbered{count: 1000}, nil},
-		"a list that fails":     {35, 0, numbered{count: 40, refusal: errors.New("no")}, []string{"16: 17"}},
+		"too few for a list":    {3, 0, &numbered{count: 30}, nil},
+		"some among others":     {10, 10, &numbered{count: 30}, []string{"10: 11"}},
+		"too many for one list": {35, 32, &numbered{count: 40}, []string{"16: 17", "32: 17"}},
+		"too many others":       {10, 0, &numbered{count: 1000}, nil},
+		"a list that fails":     {35, 0, &numbered{count: 40, refusal: errors.New("no")}, []string{"16: 17"}},
 	} {
-		var keys []source.Key
-		for i := range tc.wanted {
-			keys = append(keys, source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: strconv.Itoa(i + 1)}})
-		}
-		reader := &source.Reader{Cache: &tc.secrets, Live: &tc.secrets}
-		sights := reader.SightsTogether(t.Context(), keys, fingerprint.Key{Secret: []byte("key")})
+		reader := &source.Reader{Cache: tc.secrets, Live: tc.secrets}
+		sights := reader.SightsTogether(t.Context(), first(tc.wanted), fingerprint.Key{Secret: []byte("key")})
 		if len(sights) != tc.read || !slices.Equal(tc.secrets.answers, tc.answers) {
 			t.Errorf("%s: read %d sources by the lists %q, want %d by %q", name, len(sights), tc.secrets.answers, tc.read, tc.answers)
 		}
 	}
+}
+
+func TestOnlyOneListOfContentIsUnderWay(t *testing.T) {
+	secrets := &numbered{count: 30}
+	reader := &source.Reader{Cache: secrets, Live: secrets}
+	var workers sync.WaitGroup
+	for range 32 {
+		workers.Go(func() { reader.SightsTogether(t.Context(), first(10), fingerprint.Key{Secret: []byte("key")}) })
+	}
+	if workers.Wait(); secrets.overlapped || len(secrets.answers) != 32 {
+		t.Errorf("%d lists were made, want 32; they overlapped: %t", len(secrets.answers), secrets.overlapped)
+	}
+}
+
+func first(count int) (keys []source.Key) {
+	for i := range count {
+		keys = append(keys, source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: strconv.Itoa(i + 1)}})
+	}
+	return keys
 }
