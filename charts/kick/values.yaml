@@ -248,7 +248,7 @@ extraVolumes: []
 extraVolumeMounts: []
 
 # Seconds that a terminating Pod gets to finish its work and release the leader's Lease. With more than 10, it
-# first serves its webhooks for five more seconds, until the API server has stopped calling it.
+# first serves its webhooks for five more seconds, which gives the API server time to stop calling it.
 terminationGracePeriodSeconds: 30
 
 # Limits on evictions of the Pods.

@@ -71,7 +71,7 @@ func (r *Reader) listInto(ctx context.Context, sights map[Key]observation.Sight,
 }
 
 // listOfOnly asks for the sources, no older than their known metadata. A selector cannot name several objects, so it excludes all others.
-// KICK thus reads no content that nobody consumes. The result is nil if there are too many others.
+// An unconsumed source is in the answer only if the cache has yet to show it. The result is nil if there are too many others.
 func listOfOnly(keys []Key, known []metav1.PartialObjectMetadata) *client.ListOptions {
 	var others []fields.Selector
 	newest := ""
