@@ -31,13 +31,23 @@ func (c *Controller) takeBaselines(ctx context.Context, key source.Key) (err err
 	if c.Ledger.Get(key) != nil {
 		return nil // Another worker has included it.
 	}
+	first, _, err := c.read(ctx, key, nil)
+	if first == nil {
+		return err // The other sources would probably fail for the same reason.
+	}
 	others, err := c.unrecordedBeside(ctx, key)
 	if err != nil {
 		return err
 	}
-	records, err := c.readFirst(ctx, key, others)
-	if records == nil {
-		return err
+	read := make([]*observation.Record, len(others))
+	workqueue.ParallelizeUntil(ctx, min(baselineReads, c.Workers), len(others), func(i int) {
+		read[i], _, _ = c.read(ctx, others[i], nil) // An unreadable source reports its error in its own turn.
+	})
+	records := map[deps.Source]observation.Record{key.Source: *first}
+	for i, record := range read {
+		if record != nil {
+			records[others[i].Source] = *record
+		}
 	}
 	if err := c.Ledger.PutAll(ctx, key.Namespace, records); err != nil {
 		return err
@@ -45,35 +55,6 @@ func (c *Controller) takeBaselines(ctx context.Context, key source.Key) (err err
 	ctrl.LoggerFrom(ctx).Info("observed sources for the first time", "sources", len(records))
 	c.Wake(others...) // Each is delivered in its own turn.
 	return nil
-}
-
-// readFirst returns the first records of a source and of others. It returns none if that source is gone or unreadable, because the
-// others would probably fail for the same reason.
-func (c *Controller) readFirst(ctx context.Context, key source.Key, others []source.Key) (map[deps.Source]observation.Record, error) {
-	records := map[deps.Source]observation.Record{}
-	for listed, sight := range c.Scopes.Sources.SightsTogether(ctx, append([]source.Key{key}, others...), c.Ledger.Key()) {
-		c.Metrics.SourceRead()
-		records[listed.Source], _ = c.compare(nil, sight)
-	}
-	recorded := func(key source.Key) bool { _, has := records[key.Source]; return has }
-	if !recorded(key) {
-		first, _, err := c.read(ctx, key, nil)
-		if first == nil {
-			return nil, err
-		}
-		records[key.Source] = *first
-	}
-	rest := slices.DeleteFunc(slices.Clone(others), recorded)
-	read := make([]*observation.Record, len(rest))
-	workqueue.ParallelizeUntil(ctx, min(baselineReads, c.Workers), len(rest), func(i int) {
-		read[i], _, _ = c.read(ctx, rest[i], nil) // An unreadable source reports its error in its own turn.
-	})
-	for i, record := range read {
-		if record != nil {
-			records[rest[i].Source] = *record
-		}
-	}
-	return records, nil
 }
 
 // unrecordedBeside lists the other sources of a namespace that a policy covers and that have no record.

@@ -205,14 +205,9 @@ func (c *Controller) read(
 	if err != nil || !found {
 		return nil, result, err
 	}
-	observed, result := c.compare(record, sight)
-	return &observed, result, nil
-}
-
-func (c *Controller) compare(record *observation.Record, sight observation.Sight) (observation.Record, observation.Result) {
 	observed, result := observation.Observe(record, sight, c.Now())
 	c.Metrics.Observed(result)
-	return observed, result
+	return &observed, result, nil
 }
 
 // deliver gives every consumer its request. A failing consumer does not delay the others, but keeps the change pending.

@@ -75,35 +75,6 @@ var _ = Describe("Adopting a running cluster", func() {
 		restarted(ctx, 1, stale...)
 	}, NodeTimeout(patience*2))
 
-	It("reads many sources by one list, which leaves out those that nobody consumes", func(ctx SpecContext) {
-		namespace := newNamespace(ctx)
-		var sources, workloads []client.Object
-		for _, name := range []string{"a", "b", "c", "d"} {
-			sources, workloads = append(sources, secret(namespace, name, "1")), append(workloads, deployment(namespace, name, envFromSecret(name)))
-		}
-		create(ctx, secret(namespace, "unconsumed", "1"))
-		create(ctx, sources...)
-		create(ctx, workloads...)
-		rolledOut(ctx, workloads...)
-		nextSecond()
-		rewrite(ctx, sources[0], "2")
-		barrier(ctx, newNamespace(ctx)) // KICK knows the last version.
-
-		create(ctx, everything(namespace))
-		restarted(ctx, 1, workloads[0])
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, workloads[1:]...)
-		reads, err := bed.Audit().Events(testbed.AuditFilter{User: kickUser, Namespace: namespace, Resource: "secrets"})
-		Expect(err).NotTo(HaveOccurred())
-		Expect(reads).To(ConsistOf(And(HaveField("Verb", "list"), HaveField("URI", ContainSubstring("metadata.name%21%3Dunconsumed")))))
-
-		By("comparing later reads with what the list showed")
-		annotateByHand(ctx, sources[1], "secret", "touched=yes")
-		rewrite(ctx, sources[2], "2")
-		restarted(ctx, 1, workloads[2])
-		barrier(ctx, namespace)
-		restarted(ctx, 0, workloads[1], workloads[3])
-	}, NodeTimeout(patience*3))
-
 	It("finds the stale workload of a source that was observed before for another", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "shared", "1")

@@ -12,18 +12,13 @@ import (
 	"github.com/kick-dev/kick/internal/core/fingerprint"
 )
 
-// kinds is the one table of source kinds: an empty object and list of each, and the part of it that counts as content.
+// kinds is the one table of source kinds: an empty object of each, and the part of it that counts as content.
 var kinds = map[v1alpha1.SourceKind]struct {
 	object  func() client.Object
-	list    func() client.ObjectList
 	content func(client.Object) fingerprint.Content
 }{
-	v1alpha1.Secret: {
-		func() client.Object { return &corev1.Secret{} }, func() client.ObjectList { return &corev1.SecretList{} }, secretContent,
-	},
-	v1alpha1.ConfigMap: {
-		func() client.Object { return &corev1.ConfigMap{} }, func() client.ObjectList { return &corev1.ConfigMapList{} }, configMapContent,
-	},
+	v1alpha1.Secret:    {func() client.Object { return &corev1.Secret{} }, secretContent},
+	v1alpha1.ConfigMap: {func() client.Object { return &corev1.ConfigMap{} }, configMapContent},
 }
 
 // Kinds lists the kinds of sources in alphabetical order.

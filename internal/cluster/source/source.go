@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -113,9 +112,6 @@ type Reader struct {
 	Cache client.Reader
 	// Live reads from the API server.
 	Live client.Reader
-
-	// listing permits one list of content at a time. Each worker could otherwise hold many megabytes.
-	listing sync.Mutex
 }
 
 // Metadata returns the metadata of a source from the cache, nil if it does not exist.
@@ -148,11 +144,7 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 	if err != nil {
 		return observation.Sight{}, false, fmt.Errorf("read %s: %w", key, err)
 	}
-	return sightOf(key.Kind, object, under), true, nil
-}
-
-func sightOf(kind v1alpha1.SourceKind, object client.Object, under fingerprint.Key) observation.Sight {
-	content := kinds[kind].content(object)
+	content := kinds[key.Kind].content(object)
 	return observation.Sight{
 		ResourceVersion: object.GetResourceVersion(),
 		LastWrite:       LastWrite(object),
@@ -166,7 +158,7 @@ func sightOf(kind v1alpha1.SourceKind, object client.Object, under fingerprint.K
 		Vital:             vital[content.Type],
 		Immutable:         content.Immutable,
 		CertificateEndsAt: observation.CertificateEnd(content.Data[corev1.TLSCertKey]),
-	}
+	}, true, nil
 }
 
 // Lacks returns the first of the keys that a source does not have, empty for none. It reads the source from the API server.
