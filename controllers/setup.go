@@ -8,7 +8,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/types"
-	policyclient "k8s.io/client-go/kubernetes/typed/policy/v1"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -134,11 +133,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	if err != nil {
 		return err
 	}
-	policyClient, err := policyclient.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
-	if err != nil {
-		return fmt.Errorf("set up the client for PodDisruptionBudgets: %w", err)
-	}
-	budgets := budget.NewCache(policyClient, options.WatchNamespaces)
+	budgets := budget.NewWatch(optionalKinds, options.WatchNamespaces)
 	metadataClient, err := metadata.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return fmt.Errorf("set up the client for Pods that shut down: %w", err)
@@ -169,7 +164,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		c.restarts.WakeWaitingForOwners(ctx)
 		c.policies.WakeGitOpsPolicies(ctx)
 	}
-	return errors.Join(mgr.Add(optionalKinds), mgr.Add(owners), mgr.Add(budgets), mgr.Add(c.Flusher),
+	return errors.Join(mgr.Add(optionalKinds), mgr.Add(owners), mgr.Add(c.Flusher),
 		c.Changes.AddTo(mgr), c.Restarts.AddTo(mgr), c.Policies.AddTo(mgr), c.Notifications.AddTo(mgr))
 }
 

@@ -24,7 +24,8 @@ type feed struct {
 	client    dynamic.ResourceInterface
 
 	// The lock of the watch guards these fields. A refusal lasts until both a list and a watch have worked after it.
-	refused, listed, watched bool
+	refusal         error
+	listed, watched bool
 }
 
 // run fills the cache until the context ends. After a failure other than a refusal the cache stays in use.
@@ -61,7 +62,7 @@ func (f *feed) selecting(options metav1.ListOptions) metav1.ListOptions {
 // list tries a watch first after a refusal. With the right to list alone, every retry would otherwise read all objects.
 func (f *feed) list(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 	f.watch.mu.Lock()
-	refused := f.refused
+	refused := f.refusal != nil
 	f.watch.mu.Unlock()
 	if refused {
 		trial, err := f.client.Watch(ctx, f.selecting(metav1.ListOptions{}))
@@ -85,7 +86,7 @@ func (f *feed) follow(ctx context.Context, options metav1.ListOptions) (watch.In
 // answered notes a refusal, and returns the error.
 func (f *feed) answered(ctx context.Context, err error) error {
 	if apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) {
-		f.watch.update(ctx, func() { f.refused, f.listed, f.watched = true, false, false })
+		f.watch.update(ctx, func() { f.refusal, f.listed, f.watched = err, false, false })
 	}
 	return err
 }
@@ -94,7 +95,9 @@ func (f *feed) answered(ctx context.Context, err error) error {
 func (f *feed) reached(ctx context.Context, step *bool) {
 	f.watch.update(ctx, func() {
 		*step = true
-		f.refused = f.refused && (!f.listed || !f.watched)
+		if f.listed && f.watched {
+			f.refusal = nil
+		}
 	})
 }
 

@@ -1,6 +1,7 @@
 package optional
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -75,7 +76,7 @@ func (w *Watch) Availability() Availability {
 func (w *Watch) availability() Availability {
 	name := w.kind.Resource.GroupResource().String()
 	switch {
-	case slices.ContainsFunc(w.feeds, func(f *feed) bool { return f.refused }):
+	case slices.ContainsFunc(w.feeds, func(f *feed) bool { return f.refusal != nil }):
 		return Availability{Forbidden, "KICK may not list or watch " + name}
 	case slices.ContainsFunc(w.feeds, func(f *feed) bool { return !f.listed || !f.watched }):
 		return Availability{Pending, name + " are being listed"}
@@ -86,6 +87,16 @@ func (w *Watch) availability() Availability {
 	default:
 		return Availability{Absent, "the API server does not serve " + name}
 	}
+}
+
+// Refusal returns the API server's error while the state is Forbidden. It tells a missing permission from rejected credentials.
+func (w *Watch) Refusal() (err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, f := range w.feeds {
+		err = cmp.Or(err, f.refusal)
+	}
+	return err
 }
 
 // Lacking reports whether the API server has lately said that it does not serve the kind.

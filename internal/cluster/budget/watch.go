@@ -1,0 +1,79 @@
+// Package budget serves PodDisruptionBudgets. It passes on the API server's refusal to list them, so that restarts can go on without
+// budgets.
+package budget
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/kick-dev/kick/internal/cluster/optional"
+	"github.com/kick-dev/kick/internal/core/disruption"
+)
+
+// +kubebuilder:rbac:groups=policy,resources=poddisruptionbudgets,verbs=list;watch
+
+// Watch follows the budgets of some namespaces, or of all.
+type Watch struct {
+	// Changed is called with the former state of a budget that may have blocked a restart. It has to be set before the watcher starts.
+	Changed func(namespace string, before disruption.Budget)
+
+	// Each namespace has its own watch, so that a missing permission in one does not turn off the budgets of the others.
+	byNamespace map[string]*optional.Watch
+}
+
+type cached struct {
+	namespace string
+	disruption.Budget
+}
+
+// NewWatch adds the kind to a watcher, for some namespaces; nil stands for all.
+func NewWatch(watcher *optional.Watcher, namespaces []string) *Watch {
+	if namespaces == nil {
+		namespaces = []string{metav1.NamespaceAll}
+	}
+	w := &Watch{byNamespace: map[string]*optional.Watch{}}
+	for _, namespace := range slices.Compact(slices.Sorted(slices.Values(namespaces))) {
+		w.byNamespace[namespace] = watcher.Add(optional.Kind{
+			Resource: policyv1.SchemeGroupVersion.WithResource("poddisruptionbudgets"), Namespaces: []string{namespace},
+			Reduce: reduce, Changed: w.changed, Wanted: func(context.Context) (bool, error) { return true, nil },
+		})
+	}
+	return w
+}
+
+func reduce(read *unstructured.Unstructured) any {
+	var object policyv1.PodDisruptionBudget
+	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(read.Object, &object) // The API server has checked the types.
+	return cached{object.Namespace, disruption.Of(&object)}
+}
+
+// changed reports every deletion, because a budget that allows disruptions still blocks an Argo Rollout if a second budget selects the
+// same Pods.
+func (w *Watch) changed(_ context.Context, before, after any) {
+	old, existed := before.(cached)
+	if !existed {
+		return
+	}
+	if after == nil || old.Short() || old.Tight() {
+		w.Changed(old.namespace, old.Budget)
+	}
+}
+
+// In returns the budgets of a namespace, or the API server's refusal to list them. It waits a few seconds for the first list.
+func (w *Watch) In(ctx context.Context, namespace string) (budgets []disruption.Budget, err error) {
+	watch := cmp.Or(w.byNamespace[namespace], w.byNamespace[metav1.NamespaceAll])
+	if found := watch.Settle(ctx); found.State != optional.Readable {
+		return nil, cmp.Or(watch.Refusal(), errors.New(found.Message))
+	}
+	for _, object := range watch.In(namespace) {
+		budgets = append(budgets, object.(cached).Budget)
+	}
+	return budgets, nil
+}
