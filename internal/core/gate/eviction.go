@@ -1,21 +1,32 @@
 package gate
 
-import "github.com/kick-dev/kick/api/v1alpha1"
+import (
+	"cmp"
 
-// eviction holds a Rollout whose controller would get stuck, or would leave no Pod that serves. An override changes neither.
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// eviction blocks a Rollout whose controller would get stuck, or would leave no Pod that serves. An override changes neither.
 func eviction(input Input) *Block {
 	if !input.Stale {
 		return nil
 	}
-	block := &Block{Phase: v1alpha1.PhaseWaitingForGate, RecheckAt: input.Now.Add(othersRecheck)}
+	block := &Block{RecheckAt: input.Now.Add(othersRecheck)}
 	switch blocked, downtime := input.Eviction.Blocked(), input.Eviction.Downtime(); {
 	case blocked != "":
-		block.Reason, block.Message = v1alpha1.ReasonEvictionBlocked, blocked
+		block.Wait, block.Message = stored.EvictionBlocked, blocked
 	case downtime != "" && !input.Scope.AcceptsDowntime():
-		block.Reason = v1alpha1.ReasonDowntime
+		block.Wait = stored.Downtime
 		block.Message = downtime + "; add replicas, or set restart.downtime: Accept in the policies"
 	default:
 		return nil
 	}
 	return block
+}
+
+func whyEvictionAllows(input Input) string {
+	if !input.Evicts {
+		return notApplicable
+	}
+	return cmp.Or(input.Eviction.Blocked(), input.Eviction.Downtime(), "Argo Rollouts can evict the Pods while others serve")
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// windows holds a workload outside its schedules. Shortly before the running certificate ends, a policy may waive its own schedule,
+// windows blocks a workload outside its schedules. Shortly before the running certificate ends, a policy may waive its own schedule,
 // but never that of another policy.
 func windows(input Input) *Block {
 	block := outsideSchedule(input.withoutWaived())

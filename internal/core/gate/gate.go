@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // Input is what the checks look at.
@@ -51,6 +52,8 @@ type Input struct {
 	// Release is the Helm release that owns the workload. Failing is true if Helm may be waiting for Pods that the restart cures.
 	Release helm.Release
 	Failing bool
+	// Evicts is true for an Argo Rollout, and HasBudget if a PodDisruptionBudget selects the Pods.
+	Evicts, HasBudget bool
 	// Eviction is what the restart of an Argo Rollout would meet, nil for other kinds.
 	Eviction *argo.Eviction
 	// Budget says which PodDisruptionBudget has no room, empty for none.
@@ -63,8 +66,7 @@ type Input struct {
 
 // Block says why a restart may not run now.
 type Block struct {
-	Phase   v1alpha1.Phase
-	Reason  string
+	stored.Wait
 	Message string
 	// OpensAt is when the gate opens, RFC 3339 in the time zone of the window that decides it; empty if not known.
 	OpensAt string
@@ -80,9 +82,6 @@ type Block struct {
 	Policies []string
 	// Canary names the workload that the restart waits for.
 	Canary string
-
-	// transient marks a block that soon ends by itself.
-	transient bool
 }
 
 // Name of a link of the chain.
@@ -112,25 +111,30 @@ type check func(Input) *Block
 // passable marks a link that an override passes.
 const passable, binding = true, false
 
+// notApplicable is the explanation of a link that has nothing to check for the workload.
+const notApplicable = ""
+
 var chain = []struct {
 	name Name
 	check
+	// whyOpen explains an input that the check allows.
+	whyOpen  func(Input) string
 	passable bool
 }{
-	{LinkSuspend, suspended, binding},
-	{LinkDryRun, dryRun, binding},
-	{LinkSchedule, windows, passable},
-	{LinkMissing, missingSource, binding},
-	{LinkOwner, owner, passable},
-	{LinkSyncWindows, syncWindows, passable},
-	{LinkSync, inSync, passable},
-	{LinkHelm, release, passable},
-	{LinkQuiet, quiet, binding},
-	{LinkMinInterval, minInterval, binding},
-	{LinkEviction, eviction, binding},
-	{LinkBudget, budget, passable},
-	{LinkCanary, canaries, passable},
-	{LinkConcurrency, concurrency, binding},
+	{LinkSuspend, suspended, whyNotSuspended, binding},
+	{LinkDryRun, dryRun, whyDryRunAllows, binding},
+	{LinkSchedule, windows, whyScheduleAllows, passable},
+	{LinkMissing, missingSource, whySourcesAllow, binding},
+	{LinkOwner, owner, whyOwnerAllows, passable},
+	{LinkSyncWindows, syncWindows, whyOwnerAllows, passable},
+	{LinkSync, inSync, whyOwnerAllows, passable},
+	{LinkHelm, release, whyReleaseAllows, passable},
+	{LinkQuiet, quiet, whyQuiet, binding},
+	{LinkMinInterval, minInterval, whyIntervalAllows, binding},
+	{LinkEviction, eviction, whyEvictionAllows, binding},
+	{LinkBudget, budget, whyBudgetsAllow, passable},
+	{LinkCanary, canaries, whyCanariesAllow, passable},
+	{LinkConcurrency, concurrency, whyLimitsAllow, binding},
 }
 
 // Link is the answer of one link of the chain.
@@ -140,6 +144,9 @@ type Link struct {
 	Block *Block
 	// Overridden is true if only an override opens the link.
 	Overridden bool
+	// WhyOpen says why the link allows the restart. It returns nothing if the link does not apply to the workload. Only the plugin calls
+	// it, because it may search the schedules.
+	WhyOpen func(Input) string
 }
 
 // Links asks the whole chain.
@@ -147,7 +154,7 @@ func Links(input Input) []Link {
 	links := make([]Link, len(chain))
 	for i, link := range chain {
 		block := link.check(input)
-		links[i] = Link{Name: link.name}
+		links[i] = Link{Name: link.name, WhyOpen: link.whyOpen}
 		if block != nil && link.passable && input.Override {
 			block = despiteOverride(link.check, input)
 			links[i].Overridden = block == nil
@@ -185,7 +192,7 @@ func Evaluate(input Input) *Block {
 			first = block
 		case first == nil:
 			first, block.Policies = block, holders(chain[i].check, input)
-		case !block.transient:
+		case !block.Brief():
 			others = append(others, block.Reason)
 		}
 	}
@@ -195,7 +202,7 @@ func Evaluate(input Input) *Block {
 	return first
 }
 
-// suspended holds a workload that only suspended policies manage, or that a suspended cluster policy selects.
+// suspended blocks a workload that only suspended policies manage, or that a suspended cluster policy selects.
 func suspended(input Input) *Block {
 	holding := input.Scope.Where(func(p policy.Policy) bool { return p.Suspended }).Names()
 	if len(holding) == 0 {
@@ -206,50 +213,60 @@ func suspended(input Input) *Block {
 		which = "a policy"
 	}
 	return &Block{
-		Phase:   v1alpha1.PhaseWaitingForGate,
-		Reason:  v1alpha1.ReasonPolicySuspended,
+		Wait:    stored.PolicySuspended,
 		Message: fmt.Sprintf("%s that selects the workload is suspended: %s", which, strings.Join(holding, ", ")),
 	}
 }
 
-// dryRun holds a stale workload that only dry runs manage.
+func whyNotSuspended(Input) string { return "a policy that is not suspended selects the workload" }
+
+// dryRun blocks a stale workload that only dry runs manage.
 func dryRun(input Input) *Block {
 	if !input.Stale || !input.Scope.DryRun() {
 		return nil
 	}
 	return &Block{
-		Phase:  v1alpha1.PhaseWaitingForGate,
-		Reason: v1alpha1.ReasonDryRun,
+		Wait: stored.DryRun,
 		Message: fmt.Sprintf("the workload would be restarted, but every policy that selects it is a dry run: %s",
 			strings.Join(input.Scope.Where(func(p policy.Policy) bool { return p.DryRun }).Names(), ", ")),
 	}
 }
 
-// missingSource holds a workload whose new Pods could not start: Pods with old content are better than none.
+func whyDryRunAllows(input Input) string {
+	if input.Scope.DryRun() {
+		return "a dry run, and nothing to restart"
+	}
+	return "no dry run"
+}
+
+// missingSource blocks a workload whose new Pods could not start: Pods with old content are better than none.
 func missingSource(input Input) *Block {
 	if !input.Stale || len(input.Missing) == 0 {
 		return nil
 	}
 	return &Block{
-		Phase:  v1alpha1.PhaseWaitingForGate,
-		Reason: v1alpha1.ReasonMissingSource,
+		Wait: stored.MissingSource,
 		Message: fmt.Sprintf("new Pods would not start without %s; provide it, or mark the reference as optional",
 			strings.Join(input.Missing, ", ")),
 	}
 }
 
-// concurrency holds a workload while a limit on concurrent restarts is reached.
+func whySourcesAllow(input Input) string {
+	if len(input.Missing) > 0 {
+		return "asked only for stale Pods; missing: " + strings.Join(input.Missing, ", ")
+	}
+	return "all that new Pods need exists"
+}
+
+// concurrency blocks a workload while a limit on concurrent restarts is reached.
 func concurrency(input Input) *Block {
 	if !input.Stale || input.Full == "" {
 		return nil
 	}
-	return &Block{
-		Phase:     v1alpha1.PhaseWaitingForGate,
-		Reason:    v1alpha1.ReasonConcurrencyLimit,
-		Message:   input.Full,
-		transient: true,
-	}
+	return &Block{Wait: stored.ConcurrencyLimit, Message: input.Full}
 }
+
+func whyLimitsAllow(Input) string { return "no limit is reached" }
 
 // holders names the policies for whose sake a link blocks, each with its kind. A link that blocks under no policy at all has none.
 func holders(link check, input Input) []string {

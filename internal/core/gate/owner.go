@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -25,7 +26,7 @@ func owner(input Input) *Block {
 	})
 }
 
-// syncWindows holds while the sync windows of the owner are closed.
+// syncWindows blocks while the sync windows of the owner are closed.
 func syncWindows(input Input) *Block {
 	return input.ask(func(p policy.Policy, facts *gitops.Facts) *gitops.Hold {
 		known, hold := facts.Owner(p.Provider)
@@ -62,10 +63,7 @@ func (i Input) ask(question func(policy.Policy, *gitops.Facts) *gitops.Hold) *Bl
 }
 
 func (i Input) blockOf(hold *gitops.Hold) *Block {
-	block := &Block{
-		Phase: ownerPhase(hold.Reason), Reason: hold.Reason, Message: hold.Message, RecheckAt: hold.RecheckAt,
-		transient: hold.Reason == v1alpha1.ReasonSyncInProgress,
-	}
+	block := &Block{Wait: hold.Wait, Message: hold.Message, RecheckAt: hold.RecheckAt}
 	if !hold.OpensAt.IsZero() {
 		block.OpensAt = hold.OpensAt.Format(time.RFC3339)
 	}
@@ -79,16 +77,14 @@ func (i Input) blockOf(hold *gitops.Hold) *Block {
 	return block
 }
 
-// ownerPhase maps the reason of a hold to the phase of the request.
-func ownerPhase(reason string) v1alpha1.Phase {
-	switch reason {
-	case v1alpha1.ReasonOutsideSchedule, v1alpha1.ReasonConfigurationError:
-		return v1alpha1.PhaseWaitingForGate
-	case v1alpha1.ReasonOwnerDeleting, v1alpha1.ReasonOwnerSuspended, v1alpha1.ReasonSyncInProgress, v1alpha1.ReasonOutOfSync:
-		return v1alpha1.PhaseWaitingForApplicationSync
-	default:
-		return v1alpha1.PhaseWaitingForOwner
+func whyOwnerAllows(input Input) string {
+	if len(input.Scope.Providers()) == 0 {
+		return "no policy asks a GitOps tool"
 	}
+	if owner := OwnerOf(input.Scope, &input.Owners); owner != nil {
+		return fmt.Sprintf("%s %s/%s allows it", owner.Kind, owner.Namespace, owner.Name)
+	}
+	return "answered by the link before"
 }
 
 // OwnerOf returns the owner for the status of a request. It is nil if no policy names a provider or the owner is unknown.

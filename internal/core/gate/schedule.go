@@ -5,20 +5,19 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/schedule"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// outsideSchedule holds a workload until the windows of all its policies are open.
+// outsideSchedule blocks a workload until the windows of all its policies are open.
 func outsideSchedule(input Input) *Block {
 	var schedules []schedule.Schedule
 	var closed []string
 	for _, policy := range input.Scope.Policies {
 		if policy.Schedule.Invalid() {
 			return &Block{
-				Phase:   v1alpha1.PhaseWaitingForGate,
-				Reason:  v1alpha1.ReasonScheduleInvalid,
+				Wait:    stored.ScheduleInvalid,
 				Message: fmt.Sprintf("the schedule of policy %s cannot be read, which the policy's status explains", policy.Name),
 			}
 		}
@@ -30,12 +29,12 @@ func outsideSchedule(input Input) *Block {
 	if len(closed) == 0 {
 		return nil
 	}
-	block := &Block{Phase: v1alpha1.PhaseWaitingForGate, Reason: v1alpha1.ReasonOutsideSchedule}
+	block := &Block{Wait: stored.OutsideSchedule}
 	names := strings.Join(closed, ", ")
 	opening := schedule.NextCommonOpening(schedules, input.Now)
 	switch {
 	case opening.Never:
-		block.Reason = v1alpha1.ReasonNeverOpens
+		block.Wait = stored.NeverOpens
 		block.Message = whyNeverOpen(input) + " within the next 366 days"
 		for _, s := range schedules { // A window with dates may begin or end later than that.
 			block.RecheckAt = instant.Earliest(block.RecheckAt, s.NextDate(input.Now))
@@ -85,4 +84,28 @@ func whyNeverOpen(input Input) string {
 		}
 	}
 	return fmt.Sprintf("the schedules of policies %s are not open at the same time", strings.Join(input.Scope.Names(), ", "))
+}
+
+func whyScheduleAllows(input Input) string {
+	horizon := input.Now.Add(schedule.Horizon)
+	until, closes, windows := horizon, false, 0
+	for _, p := range input.Scope.Policies {
+		windows += len(p.Schedule.Windows())
+		if !p.Schedule.Open(input.Now) {
+			return "closed, and passed by schedule.expiry: the certificate ends at " + input.CertificateEndsAt.UTC().Format(time.RFC3339)
+		}
+		if closing, found := p.Schedule.NextClosing(input.Now, until); closing.Before(until) {
+			until, closes = closing, found
+		}
+	}
+	switch {
+	case windows == 0:
+		return "no windows, so always open"
+	case until.Equal(horizon):
+		return "open, and does not close within 366 days"
+	case !closes: // The search ran out of effort.
+		return "open at least until " + until.Format(time.RFC3339)
+	default:
+		return "open until " + until.Format(time.RFC3339)
+	}
 }

@@ -6,8 +6,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // Restart is a restart that was made.
@@ -63,7 +63,7 @@ func minInterval(input Input) *Block {
 	if !input.Now.Before(until) {
 		return nil
 	}
-	block := timed(v1alpha1.ReasonMinInterval, until,
+	block := timed(stored.MinInterval, until,
 		fmt.Sprintf("restarted at %s; the next restart may follow %s later", input.Last.At.UTC().Format(time.RFC3339), interval))
 	if input.Last.Streak > 0 {
 		block.Message += fmt.Sprintf(", since the sources keep changing (%d times in a row too soon); they are written by %s",
@@ -86,14 +86,39 @@ func quiet(input Input) *Block {
 	if !input.Now.Before(until) {
 		return nil
 	}
-	return timed(v1alpha1.ReasonQuietPeriod, until,
+	return timed(stored.QuietPeriod, until,
 		fmt.Sprintf("collecting changes until none has come for %s, for at most %s", period, most))
 }
 
 // timed is a wait that ends by itself.
-func timed(reason string, until time.Time, message string) *Block {
-	return &Block{
-		Phase: v1alpha1.PhaseWaitingForGate, Reason: reason, Message: message,
-		RecheckAt: until, EndsAt: until.UTC().Format(time.RFC3339), transient: true,
+func timed(why stored.Wait, until time.Time, message string) *Block {
+	return &Block{Wait: why, Message: message, RecheckAt: until, EndsAt: until.UTC().Format(time.RFC3339)}
+}
+
+func whyQuiet(input Input) string {
+	period, _ := input.Scope.Quiet()
+	return waited(input, period, fmt.Sprintf("the last change came %s ago, and the quiet period is %s",
+		input.Now.Sub(input.Latest).Truncate(time.Second), period))
+}
+
+func whyIntervalAllows(input Input) string {
+	passed := "no restart came before"
+	if at := input.Last.At; !at.IsZero() {
+		passed = fmt.Sprintf("the last restart was at %s, and the minimum interval has passed", at.UTC().Format(time.RFC3339))
+	}
+	return waited(input, input.Scope.MinInterval(), passed)
+}
+
+// waited says why a timed link allows a restart: its time has passed, or there is nothing to wait for.
+func waited(input Input, period time.Duration, passed string) string {
+	switch {
+	case period == 0:
+		return "none asked for"
+	case input.Latest.IsZero():
+		return "no change waits for a restart"
+	case input.Manual:
+		return "does not hold back a restart by hand"
+	default:
+		return passed
 	}
 }

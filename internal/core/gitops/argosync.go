@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // active holds while the status of the Application means nothing: it is being deleted, or its reconciliation is
@@ -12,9 +12,9 @@ import (
 func (a *Application) active() *Hold {
 	switch {
 	case a.Deleting:
-		return hold(v1alpha1.ReasonOwnerDeleting, a.String()+" is being deleted")
+		return hold(stored.OwnerDeleting, a.String()+" is being deleted")
 	case a.SkipReconcile:
-		return hold(v1alpha1.ReasonOwnerSuspended, a.String()+" is not reconciled, as its annotation skip-reconcile asks")
+		return hold(stored.OwnerSuspended, a.String()+" is not reconciled, as its annotation skip-reconcile asks")
 	default:
 		return nil
 	}
@@ -26,20 +26,20 @@ func (a *Application) active() *Hold {
 func (a *Application) synced(w Workload) *Hold {
 	switch {
 	case a.Operation != nil:
-		return hold(v1alpha1.ReasonSyncInProgress, a.String()+" has an operation in progress"+a.Operation.progress(w))
+		return hold(stored.SyncInProgress, a.String()+" has an operation in progress"+a.Operation.progress(w))
 	case a.RefreshRequested:
-		return hold(v1alpha1.ReasonSyncInProgress, a.String()+" is about to be compared again")
+		return hold(stored.SyncInProgress, a.String()+" is about to be compared again")
 	case a.Sync.Status == "":
-		return hold(v1alpha1.ReasonSyncInProgress, a.String()+" has not been compared yet")
+		return hold(stored.SyncInProgress, a.String()+" has not been compared yet")
 	case a.Sync.Stale:
-		return hold(v1alpha1.ReasonOutOfSync, a.String()+" has a stale status, since the present one is too large to be stored"+
+		return hold(stored.OutOfSync, a.String()+" has a stale status, since the present one is too large to be stored"+
 			a.conditions()+": lower its spec.revisionHistoryLimit, or split it")
 	case a.Sync.Status == statusUnknown:
-		return hold(v1alpha1.ReasonOutOfSync, a.String()+" is Unknown"+a.conditions())
+		return hold(stored.OutOfSync, a.String()+" is Unknown"+a.conditions())
 	case a.Sync.Outdated:
-		return hold(v1alpha1.ReasonSyncInProgress, a.String()+" has changed and has not been compared since")
+		return hold(stored.SyncInProgress, a.String()+" has changed and has not been compared since")
 	case a.Sync.Status != statusSynced && !a.onlySurplus():
-		return hold(v1alpha1.ReasonOutOfSync, a.String()+" is "+a.Sync.Status+a.conditions()+a.difference(w))
+		return hold(stored.OutOfSync, a.String()+" is "+a.Sync.Status+a.conditions()+a.difference(w))
 	default:
 		return nil
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/robfig/cron/v3"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/schedule"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // The kinds of sync windows. Any other value is neither and has no effect.
@@ -44,17 +44,17 @@ func (c *ArgoCD) windows(a *Application, now time.Time, manual bool) (closed *Ho
 	defer func() {
 		// Argo CD's parsers panic on some globs and schedules that its CRD admits.
 		if cause := recover(); cause != nil {
-			closed = hold(v1alpha1.ReasonConfigurationError, fmt.Sprintf(
+			closed = hold(stored.ConfigurationError, fmt.Sprintf(
 				"a glob or schedule of %s, or of one that it inherits from, cannot be read for %s: %v", name, a, cause))
 		}
 	}()
 	switch {
 	case !known && len(c.Within) > 0:
-		return hold(v1alpha1.ReasonProjectUnknown, fmt.Sprintf("%s of %s is %s", name, a, c.nowhere()))
+		return hold(stored.ProjectUnknown, fmt.Sprintf("%s of %s is %s", name, a, c.nowhere()))
 	case !known:
-		return hold(v1alpha1.ReasonProjectUnknown, fmt.Sprintf("%s of %s does not exist", name, a))
+		return hold(stored.ProjectUnknown, fmt.Sprintf("%s of %s does not exist", name, a))
 	case !project.permits(a.Namespace, a.ControllerNamespace):
-		return hold(v1alpha1.ReasonProjectUnknown, fmt.Sprintf("%s does not admit %s: add its namespace to sourceNamespaces", name, a))
+		return hold(stored.ProjectUnknown, fmt.Sprintf("%s does not admit %s: add its namespace to sourceNamespaces", name, a))
 	}
 	return plane.evaluate(&project, a, windowQuery{now: now, manual: manual})
 }
@@ -69,13 +69,13 @@ type windowQuery struct {
 func (p *Plane) evaluate(project *Project, a *Application, query windowQuery) *Hold {
 	var matching []window
 	for _, source := range append([]Project{*project}, p.inherited(project)...) {
-		for _, stored := range source.Windows {
-			if !stored.matches(a) {
+		for _, written := range source.Windows {
+			if !written.matches(a) {
 				continue
 			}
-			parsed, err := stored.parse()
+			parsed, err := written.parse()
 			if err != nil {
-				return hold(v1alpha1.ReasonConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be read: %s",
+				return hold(stored.ConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be read: %s",
 					a.ControllerNamespace, source.Name, err))
 			}
 			matching = append(matching, parsed)
@@ -84,7 +84,7 @@ func (p *Plane) evaluate(project *Project, a *Application, query windowQuery) *H
 	if permitted(matching, query.now, query.manual) {
 		return nil
 	}
-	closed := hold(v1alpha1.ReasonOutsideSchedule, fmt.Sprintf("the sync windows of AppProject %s/%s are closed for %s",
+	closed := hold(stored.OutsideSchedule, fmt.Sprintf("the sync windows of AppProject %s/%s are closed for %s",
 		a.ControllerNamespace, project.Name, a))
 	opensAt, recheckAt := opening(matching, query)
 	closed.OpensAt, closed.RecheckAt = opensAt, recheckAt

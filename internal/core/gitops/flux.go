@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // The kinds of Flux that own workloads.
@@ -109,9 +109,9 @@ func (o *FluxObject) whyNotOwner(w Workload) string {
 func (o *FluxObject) active() *Hold {
 	switch {
 	case o.Deleting:
-		return hold(v1alpha1.ReasonOwnerDeleting, o.String()+" is being deleted")
+		return hold(stored.OwnerDeleting, o.String()+" is being deleted")
 	case o.Suspended:
-		return hold(v1alpha1.ReasonOwnerSuspended, o.String()+" is suspended by its spec.suspend")
+		return hold(stored.OwnerSuspended, o.String()+" is suspended by its spec.suspend")
 	default:
 		return nil
 	}
@@ -122,22 +122,22 @@ func (o *FluxObject) active() *Hold {
 func (o *FluxObject) synced() *Hold {
 	switch {
 	case o.Requested:
-		return hold(v1alpha1.ReasonSyncInProgress, o.String()+" was asked to reconcile and has not yet")
+		return hold(stored.SyncInProgress, o.String()+" was asked to reconcile and has not yet")
 	case o.Stalled.isTrue():
-		return hold(v1alpha1.ReasonOutOfSync, o.String()+" is stalled: "+o.Stalled.Reason+o.retryHint())
+		return hold(stored.OutOfSync, o.String()+" is stalled: "+o.Stalled.Reason+o.retryHint())
 	case o.applied():
 		return nil
 	case o.failed() && o.Ready.Reason == healthCheckCanceled:
-		return hold(v1alpha1.ReasonSyncInProgress, o.String()+" is about to be reconciled again")
+		return hold(stored.SyncInProgress, o.String()+" is about to be reconciled again")
 	case o.failed():
-		return hold(v1alpha1.ReasonOutOfSync, o.String()+" is not ready: "+o.Ready.cause())
+		return hold(stored.OutOfSync, o.String()+" is not ready: "+o.Ready.cause())
 	case o.ObservedGeneration != o.Generation,
 		o.Kind == HelmRelease && o.AttemptedGeneration != o.Generation:
-		return hold(v1alpha1.ReasonSyncInProgress, o.String()+" has changed and has not been reconciled since")
+		return hold(stored.SyncInProgress, o.String()+" has changed and has not been reconciled since")
 	case o.Reconciling.isTrue(), o.Ready.Status == "", o.Ready.Status == "Unknown":
-		return hold(v1alpha1.ReasonSyncInProgress, o.String()+" is being reconciled")
+		return hold(stored.SyncInProgress, o.String()+" is being reconciled")
 	case !o.Ready.isTrue():
-		return hold(v1alpha1.ReasonOutOfSync, o.String()+" is not ready: "+o.Ready.cause())
+		return hold(stored.OutOfSync, o.String()+" is not ready: "+o.Ready.cause())
 	default:
 		return nil
 	}

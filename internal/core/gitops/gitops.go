@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // Workload is the metadata of a workload.
@@ -68,8 +69,7 @@ func (a Availability) nowhere() string {
 
 // Hold says why a restart has to wait for a tool.
 type Hold struct {
-	// Reason is one of the reasons of a KickRequest.
-	Reason  string
+	stored.Wait
 	Message string
 	// OpensAt is when sync windows open, zero if not known.
 	OpensAt time.Time
@@ -77,4 +77,4 @@ type Hold struct {
 	RecheckAt time.Time
 }
 
-func hold(reason, message string) *Hold { return &Hold{Reason: reason, Message: message} }
+func hold(wait stored.Wait, message string) *Hold { return &Hold{Wait: wait, Message: message} }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // Owner is the one object that deploys a workload.
@@ -26,14 +27,14 @@ func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Hold) {
 	case 1:
 		return owners[0], nil
 	case 0:
-		return Owner{}, hold(v1alpha1.ReasonOwnerUnknown, f.unknown(provider))
+		return Owner{}, hold(stored.OwnerUnknown, f.unknown(provider))
 	default:
 		names := make([]string, len(owners))
 		for i, owner := range owners {
 			names[i] = owner.String()
 		}
 		slices.Sort(names)
-		return Owner{}, hold(v1alpha1.ReasonMultipleOwners,
+		return Owner{}, hold(stored.MultipleOwners,
 			"the workload has to have one owner and is listed by several: "+strings.Join(names, ", "))
 	}
 }
@@ -72,9 +73,9 @@ func (f *Facts) unavailable(provider v1alpha1.GitOpsProvider) *Hold {
 		switch {
 		case !asks(provider, tool.provider):
 		case tool.Presence == Absent && provider == tool.provider:
-			return hold(v1alpha1.ReasonProviderUnavailable, NotInstalled(tool.provider))
+			return hold(stored.ProviderUnavailable, NotInstalled(tool.provider))
 		case tool.Presence == Unreadable:
-			return hold(v1alpha1.ReasonProviderUnavailable,
+			return hold(stored.ProviderUnavailable,
 				fmt.Sprintf("the objects of %s cannot be read: %s", tool.provider, tool.Message))
 		}
 	}

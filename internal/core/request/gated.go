@@ -38,7 +38,7 @@ func (r restart) gateInput() gate.Input {
 	if input.Brings, input.History = r.Brings, r.pastRestarts(); !r.Urgent { // Older content may be the cure of failing Pods.
 		input.Regressed = facts.Regressed
 	}
-	input.Eviction = facts.Eviction
+	input.Eviction, input.Evicts, input.HasBudget = facts.Eviction, r.Rollout.Evicts, len(facts.Budgets.Selecting) > 0
 	input.Canaries = facts.Peers.Place(r.question())
 	if facts.Budgets.PodsRead {
 		input.Budget = disruption.Hold(facts.Budgets.Selecting, r.Rollout, r.Brings.Newest())

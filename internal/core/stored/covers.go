@@ -53,7 +53,7 @@ func Reopening(status *v1alpha1.KickRequestStatus, changes freshness.Changes) fr
 	return open
 }
 
-// Wish returns a restart by hand as a change. The person is a source of their own, which changed when they asked.
+// Wish returns a manual restart as a change. The person is a source of their own, which changed when they asked.
 func Wish(manual *v1alpha1.ManualRestart) freshness.Changes {
 	if manual == nil {
 		return nil
@@ -61,17 +61,23 @@ func Wish(manual *v1alpha1.ManualRestart) freshness.Changes {
 	return freshness.Changes{{Kind: v1alpha1.Manual, Name: manual.RequestedBy}: manual.RequestedAt.Time}
 }
 
-// WishWaits reports whether a request holds a restart by hand that has not begun. Removing spec.manual withdraws such a restart.
+// WishWaits reports whether a request has a manual restart that has not begun. Removing spec.manual withdraws such a restart.
 func WishWaits(r *v1alpha1.KickRequest) bool {
 	stage, last := StageOf(&r.Status), r.Status.CurrentRollout
-	if r.Spec.Manual == nil || stage.Ended() && r.Status.ObservedGeneration >= r.Generation {
+	answered := stage.Ended() && r.Status.ObservedGeneration >= r.Generation
+	switch {
+	case r.Spec.Manual == nil, answered:
 		return false
+	case stage == Refused, len(Uncovered(&r.Status, Wish(r.Spec.Manual))) > 0:
+		return true
+	case last == nil, last.Issued:
+		return false
+	default: // The gate may have closed between the decision and the write of the restart annotation.
+		return last.Manual && stage.Waiting()
 	}
-	postponed := stage.Waiting() && last != nil && last.Manual && !last.Issued // The gate closed between the decision and the stamp.
-	return postponed || stage == Refused || len(Uncovered(&r.Status, Wish(r.Spec.Manual))) > 0
 }
 
-// CoveringWish returns the restart by hand, this one or a later one, that the last rollout covers. It is nil if there is none.
+// CoveringWish returns the manual restart, this one or a later one, that the last rollout covers. It is nil if there is none.
 func CoveringWish(status *v1alpha1.KickRequestStatus, manual *v1alpha1.ManualRestart) *v1alpha1.ManualRestart {
 	if manual == nil || len(Uncovered(status, Wish(manual))) == 0 {
 		return manual

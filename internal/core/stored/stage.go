@@ -2,6 +2,7 @@
 package stored
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -19,30 +20,30 @@ const (
 
 	// Collecting: the quiet period runs.
 	Collecting
-	// Queued: the restart waits for a slot.
+	// Queued: the restart waits for a concurrency limit.
 	Queued
 	// Following: the restart waits for a canary.
 	Following
 	// AwaitingHelm: Helm works on the release of the workload.
 	AwaitingHelm
-	// Held: a policy holds the restart, by its state, its schedule or its interval.
+	// Held: a policy blocks the restart, by its state, its schedule or its interval.
 	Held
-	// Blocked: something outside the policies holds the restart, perhaps for hours.
+	// Blocked: something outside the policies blocks the restart, perhaps for hours.
 	Blocked
 	// AwaitingRollout: another rollout has to end first.
 	AwaitingRollout
 	// AwaitingResume: the Deployment is paused.
 	AwaitingResume
 
-	// Stamping: the stamp is decided, or is due again.
+	// Stamping: the restart is decided, and its annotation is about to be written, or written again.
 	Stamping
-	// Refused: the API server refuses the stamp.
+	// Refused: the API server refuses the restart annotation.
 	Refused
 	// RollingOut: the workload controller replaces the Pods.
 	RollingOut
 	// Draining: the new Pods have taken over, and old ones shut down.
 	Draining
-	// PausedMidway: the Deployment was paused with the stamp on its template.
+	// PausedMidway: the Deployment was paused after the restart annotation was written.
 	PausedMidway
 	// AwaitingReplacement: somebody has to delete the old Pods.
 	AwaitingReplacement
@@ -55,60 +56,55 @@ const (
 	Failed
 )
 
-var (
-	byPhase = map[v1alpha1.Phase]Stage{
-		v1alpha1.PhasePending:                   Reading,
-		v1alpha1.PhaseWaitingForGate:            Held,
-		v1alpha1.PhaseWaitingForOwner:           Blocked,
-		v1alpha1.PhaseWaitingForApplicationSync: Blocked,
-		v1alpha1.PhaseWaitingForRollout:         AwaitingRollout,
-		v1alpha1.PhaseExecuting:                 Stamping,
-		v1alpha1.PhaseSucceeded:                 Succeeded,
-		v1alpha1.PhaseNoLongerRequired:          Unneeded,
-		v1alpha1.PhaseFailed:                    Failed,
-	}
-	// byReason refines the stage of a phase.
-	byReason = map[Stage]map[string]Stage{
-		Held: {
-			v1alpha1.ReasonQuietPeriod:        Collecting,
-			v1alpha1.ReasonConcurrencyLimit:   Queued,
-			v1alpha1.ReasonAwaitingCanary:     Following,
-			v1alpha1.ReasonHelmInProgress:     AwaitingHelm,
-			v1alpha1.ReasonMissingSource:      Blocked,
-			v1alpha1.ReasonDisruptionBudget:   Blocked,
-			v1alpha1.ReasonDowntime:           Blocked,
-			v1alpha1.ReasonEvictionBlocked:    Blocked,
-			v1alpha1.ReasonCanaryFailed:       Blocked,
-			v1alpha1.ReasonConfigurationError: Blocked,
-
-			v1alpha1.ReasonVersionsKeepChanging: Blocked,
-		},
-		AwaitingRollout: {v1alpha1.ReasonPaused: AwaitingResume},
-		Stamping: {
-			v1alpha1.ReasonRestartDenied:             Refused,
-			v1alpha1.ReasonRollingOut:                RollingOut,
-			v1alpha1.ReasonPaused:                    PausedMidway,
-			v1alpha1.ReasonAwaitingManualReplacement: AwaitingReplacement,
-		},
-	}
-)
+// byPhase is the stage of a phase whose reason says no more, or was written by another version of KICK.
+var byPhase = map[v1alpha1.Phase]Stage{
+	v1alpha1.PhasePending:                   Reading,
+	v1alpha1.PhaseWaitingForGate:            Held,
+	v1alpha1.PhaseWaitingForOwner:           Blocked,
+	v1alpha1.PhaseWaitingForApplicationSync: Blocked,
+	v1alpha1.PhaseWaitingForRollout:         AwaitingRollout,
+	v1alpha1.PhaseSucceeded:                 Succeeded,
+	v1alpha1.PhaseNoLongerRequired:          Unneeded,
+	v1alpha1.PhaseFailed:                    Failed,
+}
 
 // StageOf reads the stage of a request.
 func StageOf(status *v1alpha1.KickRequestStatus) Stage {
-	stage := byPhase[status.Phase]
-	if refined, found := byReason[stage][status.Ready().Reason]; found {
-		stage = refined
+	reason := status.Ready().Reason
+	switch wait, known := waits[reason]; {
+	case known && wait.Phase == status.Phase:
+		return wait.stage
+	case status.Phase == v1alpha1.PhaseExecuting:
+		return executingStage(reason, status.CurrentRollout)
+	case status.Phase == v1alpha1.PhaseWaitingForRollout && reason == v1alpha1.ReasonPaused:
+		return AwaitingResume
+	default:
+		return byPhase[status.Phase]
 	}
-	if stage == RollingOut && status.CurrentRollout != nil && status.CurrentRollout.ReplacedAt != nil {
-		return Draining
-	}
-	return stage
 }
 
-// Waiting reports whether the restart is held back.
+func executingStage(reason string, rollout *v1alpha1.Rollout) Stage {
+	switch reason {
+	case v1alpha1.ReasonRestartDenied:
+		return Refused
+	case v1alpha1.ReasonPaused:
+		return PausedMidway
+	case v1alpha1.ReasonAwaitingManualReplacement:
+		return AwaitingReplacement
+	case v1alpha1.ReasonRollingOut:
+		if rollout != nil && rollout.ReplacedAt != nil {
+			return Draining
+		}
+		return RollingOut
+	default:
+		return Stamping
+	}
+}
+
+// Waiting reports whether the restart waits.
 func (s Stage) Waiting() bool { return s >= Collecting && s <= AwaitingResume }
 
-// Delayed reports whether the restart is held back by more than the quiet period.
+// Delayed reports whether the restart waits for more than the quiet period.
 func (s Stage) Delayed() bool { return s.Waiting() && s != Collecting }
 
 // Executing reports whether the request follows a restart of its own.
@@ -117,11 +113,10 @@ func (s Stage) Executing() bool { return s >= Stamping && s <= AwaitingReplaceme
 // Ended reports whether only a new change opens the request again.
 func (s Stage) Ended() bool { return s >= Succeeded }
 
-// Restarting reports whether a request counts against the limits on concurrent restarts: from its stamp until the last old Pod is
-// gone, unless it waits for a person.
+// Restarting reports whether a request counts against the limits on concurrent restarts: from the decision until the last old Pod
+// is gone, unless it waits for a person.
 func Restarting(status *v1alpha1.KickRequestStatus) bool {
-	stage := StageOf(status)
-	return stage == Stamping || stage == RollingOut || stage == Draining
+	return slices.Contains([]Stage{Stamping, RollingOut, Draining}, StageOf(status))
 }
 
 // TemplateOnly reports whether a request has ended because another workload runs the template of its target.
@@ -129,7 +124,7 @@ func TemplateOnly(status *v1alpha1.KickRequestStatus) bool {
 	return status.Ready().Reason == v1alpha1.ReasonTemplateOnly
 }
 
-// TimeOf returns the time that a stamp names, the zero time for any other text.
+// TimeOf returns the time in a restart annotation, the zero time for any other text.
 func TimeOf(stamp string) time.Time {
 	at, _ := time.Parse(time.RFC3339Nano, stamp)
 	return at

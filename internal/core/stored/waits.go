@@ -1,0 +1,67 @@
+package stored
+
+import "github.com/kick-dev/kick/api/v1alpha1"
+
+// Wait is a reason why the gate blocks a restart, with all that follows from that reason. A link of the gate blocks with one of the
+// values below. They are declared here because the gate itself reads the stages of other requests, to find canaries.
+type Wait struct {
+	Phase  v1alpha1.Phase
+	Reason string
+
+	stage Stage
+	ends  ending
+}
+
+// ending says how a wait ends.
+type ending int
+
+const (
+	// soon: the wait is short, and ends by itself.
+	soon ending = iota
+	// eventually: the wait is expected, but may be long.
+	eventually
+	// byPerson: somebody has to fix something. The request is Stalled meanwhile.
+	byPerson
+)
+
+// Brief reports whether the wait soon ends by itself.
+func (w Wait) Brief() bool { return w.ends == soon }
+
+// waits finds a wait by the reason in a status.
+var waits = map[string]Wait{}
+
+func wait(phase v1alpha1.Phase, reason string, stage Stage, ends ending) Wait {
+	waits[reason] = Wait{phase, reason, stage, ends}
+	return waits[reason]
+}
+
+// The waits. The comment of each reason gives its meaning.
+var (
+	PolicySuspended      = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPolicySuspended, Held, eventually)
+	DryRun               = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDryRun, Held, eventually)
+	OutsideSchedule      = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule, Held, eventually)
+	NeverOpens           = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonNeverOpens, Held, byPerson)
+	ScheduleInvalid      = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonScheduleInvalid, Held, byPerson)
+	MissingSource        = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMissingSource, Blocked, byPerson)
+	ConfigurationError   = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConfigurationError, Blocked, byPerson)
+	HelmInProgress       = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonHelmInProgress, AwaitingHelm, soon)
+	QuietPeriod          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod, Collecting, soon)
+	VersionsKeepChanging = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonVersionsKeepChanging, Blocked, byPerson)
+	MinInterval          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMinInterval, Held, soon)
+	EvictionBlocked      = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked, Blocked, byPerson)
+	Downtime             = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime, Blocked, byPerson)
+	DisruptionBudget     = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget, Blocked, eventually)
+	AwaitingCanary       = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary, Following, eventually)
+	CanaryFailed         = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanaryFailed, Blocked, byPerson)
+	ConcurrencyLimit     = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit, Queued, soon)
+
+	ProviderUnavailable = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonProviderUnavailable, Blocked, byPerson)
+	OwnerUnknown        = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonOwnerUnknown, Blocked, byPerson)
+	MultipleOwners      = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonMultipleOwners, Blocked, byPerson)
+	ProjectUnknown      = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonProjectUnknown, Blocked, byPerson)
+
+	OwnerDeleting  = wait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOwnerDeleting, Blocked, eventually)
+	OwnerSuspended = wait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOwnerSuspended, Blocked, eventually)
+	SyncInProgress = wait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonSyncInProgress, Blocked, soon)
+	OutOfSync      = wait(v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOutOfSync, Blocked, eventually)
+)
