@@ -64,6 +64,8 @@ type Options struct {
 	WatchNamespaces []string
 	// Sources serves the metadata of Secrets and ConfigMaps from the cache of the manager.
 	Sources client.Reader
+	// Workloads serves the workloads from the cache of the manager.
+	Workloads workload.Store
 	// RequestTTL is how long a terminal request is kept.
 	RequestTTL time.Duration
 	// HistoryTTL replaces a shorter RequestTTL for requests that have restarted their workload.
@@ -120,11 +122,6 @@ type Controllers struct {
 
 // SetupWithManager adds the controllers to a manager.
 func SetupWithManager(mgr ctrl.Manager, options Options) error {
-	for _, object := range workload.Objects() {
-		if err := mgr.GetFieldIndexer().IndexField(context.Background(), object, workload.ReferenceIndex, workload.References); err != nil {
-			return fmt.Errorf("index %T by its sources: %w", object, err)
-		}
-	}
 	optionalKinds, err := optional.New(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return err
@@ -180,7 +177,7 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 		Cache: cluster.Client, Records: store, Budgets: cluster.Budgets, Reserved: options.Namespace, Watched: options.WatchNamespaces,
 		Sources: &source.Reader{Cache: options.Sources, Live: cluster.Live},
 		Workloads: &workload.Client{
-			Cache: cluster.Client, Live: cluster.Live, Writer: cluster.Client, Namespaced: options.WatchNamespaces != nil,
+			Cache: options.Workloads, Live: cluster.Live, Writer: cluster.Client, Namespaced: options.WatchNamespaces != nil,
 			SigningKey: func() []byte { return store.Key().Secret }, Rollouts: cluster.Rollouts,
 		},
 	}

@@ -88,9 +88,6 @@ func newShop(t *testing.T, limit int, names ...string) *shop {
 	}
 	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.KickRequest{}, &v1alpha1.KickPolicy{}).
 		WithReturnManagedFields()
-	for _, object := range workload.Objects() {
-		builder = builder.WithIndex(object, workload.ReferenceIndex, workload.References)
-	}
 	s.client = builder.Build()
 	s.lead(limit)
 	return s

@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
 // edit is a write that changes a stamp. The objects have no Go types, which would drop the fields of a newer Kubernetes.
@@ -35,15 +37,18 @@ func decodeEdit(request admission.Request, in place, stamp string) (*edit, error
 // rolls reports whether the Pod template changes in more than the stamp. A release of a Rollout does not count, because it may leave
 // Pods running that restartAt evicts at once.
 func (e *edit) rolls() bool {
-	if e.place == restartAt {
+	if !e.place.InTemplate() {
 		return false
 	}
+	path := e.place.Path()
+	annotations := path[:len(path)-1]
 	rest := func(object unstructured.Unstructured) map[string]any {
-		template, _, _ := unstructured.NestedMap(object.Object, "spec", "template")
-		unstructured.RemoveNestedField(template, "metadata", "annotations", string(e.place))
-		if others, _, _ := unstructured.NestedMap(template, "metadata", "annotations"); len(others) == 0 {
-			unstructured.RemoveNestedField(template, "metadata", "annotations")
+		copied := object.DeepCopy().Object
+		unstructured.RemoveNestedField(copied, path...)
+		if others, _, _ := unstructured.NestedMap(copied, annotations...); len(others) == 0 {
+			unstructured.RemoveNestedField(copied, annotations...)
 		}
+		template, _, _ := unstructured.NestedMap(copied, "spec", "template")
 		return template
 	}
 	return !reflect.DeepEqual(rest(e.old), rest(e.updated))
@@ -52,7 +57,7 @@ func (e *edit) rolls() bool {
 // declared reports whether the stamp comes from a manifest, by server-side or client-side apply.
 func (e *edit) declared() bool {
 	if slices.ContainsFunc(e.updated.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Operation == metav1.ManagedFieldsOperationApply && fieldsOf(entry).Has(managedPath(e.place.path()))
+		return entry.Operation == metav1.ManagedFieldsOperationApply && fieldsOf(entry).Has(workload.ManagedPath(e.place.Path()))
 	}) {
 		return true
 	}
@@ -63,7 +68,10 @@ func (e *edit) declared() bool {
 
 // withoutStamp returns the written object with the old stamp and its old owners.
 func (e *edit) withoutStamp() (*unstructured.Unstructured, error) {
-	changed, path := e.updated.DeepCopy(), e.place.restored()
+	changed, path := e.updated.DeepCopy(), e.place.Path()
+	if e.place.InTemplate() {
+		path = path[:len(path)-1] // The API server may have added the map of annotations for the stamp alone.
+	}
 	if former, present, _ := unstructured.NestedFieldNoCopy(e.old.Object, path...); !present {
 		unstructured.RemoveNestedField(changed.Object, path...)
 	} else if err := unstructured.SetNestedField(changed.Object, former, path...); err != nil {

@@ -95,7 +95,7 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 		}
 		judged.historyRead = true
 	}
-	if judge(judged).effect != allow && judged.place != restartAt {
+	if judge(judged).effect != allow && judged.place.InTemplate() {
 		judged.runner = g.runnerOf(ctx, request)
 	}
 	return respond(judge(judged), change)
@@ -112,7 +112,7 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 		promoted:  promotes(old, updated),
 		momentary: momentary(updated.stamp(in), g.clock.Now()),
 	}
-	if in == restartAt { // No revision carries it.
+	if !in.InTemplate() { // No revision carries it.
 		judged.timing, judged.historyRead = timingOf(old, updated, g.clock.Now()), true
 	}
 	policies, err := g.scopes.Policies(ctx, request.Namespace)

@@ -47,7 +47,7 @@ func newGuard(t testing.TB, funcs interceptor.Funcs, objects ...client.Object) *
 	c := interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build(), funcs)
 	return &guard{
 		decoder: admission.NewDecoder(scheme), clock: testingclock.NewFakePassiveClock(noon),
-		scopes:  &facts.Scopes{Cache: c, Workloads: &workload.Client{Cache: c, Live: c}, Reserved: "kick-system"},
+		scopes:  &facts.Scopes{Cache: c, Workloads: &workload.Client{Live: c}, Reserved: "kick-system"},
 		ledger:  ledger.Follower{Live: c, Namespace: "kick-system"},
 		account: "system:serviceaccount:kick-system:kick",
 		exempt:  Exemptions{Users: []string{"root"}, Groups: []string{"on-call"}},

@@ -39,7 +39,7 @@ func objection(of verdict) string {
 		return "no policy guards that workload"
 	case of.rule == ruleScheduled:
 		return named(of.policy) + " cannot redirect a restartAt in the future. When it is time, run:"
-	case of.place == restartAt && (of.rule == ruleDeclared || of.deploy):
+	case of.place == workload.RestartAt && (of.rule == ruleDeclared || of.deploy):
 		return named(of.policy) + " decides when this restarts, and this manifest brings a new spec.restartAt. Remove that field, and run:"
 	case of.rule == ruleDeclared:
 		return named(of.policy) + " cannot redirect a restartedAt in a manifest. Remove it, and run:"

@@ -7,12 +7,14 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
 // restoreOwners gives the fields under a path back to their field managers. The API server makes the writer the owner of the stamp
 // before admission. Flux removes the fields that kubectl owns, and would so restart the workload.
 func restoreOwners(path []string, old, updated []metav1.ManagedFieldsEntry) ([]metav1.ManagedFieldsEntry, error) {
-	under := fieldpath.NewSet(managedPath(path))
+	under := fieldpath.NewSet(workload.ManagedPath(path))
 	var restored []metav1.ManagedFieldsEntry
 	for _, entry := range slices.Concat(old, updated) {
 		if managerIn(restored, entry).FieldsV1 != nil {
@@ -34,15 +36,6 @@ func restoreOwners(path []string, old, updated []metav1.ManagedFieldsEntry) ([]m
 		restored = append(restored, entry)
 	}
 	return restored, nil
-}
-
-// managedPath is a path of field names, as managed fields spell it.
-func managedPath(names []string) fieldpath.Path {
-	path := make(fieldpath.Path, len(names))
-	for i := range names {
-		path[i].FieldName = &names[i]
-	}
-	return path
 }
 
 // managerIn finds the entry of the same field manager, the zero entry if there is none.

@@ -43,7 +43,7 @@ func (g *guard) recall(ctx context.Context, request admission.Request, change *e
 		return known, err
 	}
 	known.history, err = g.scopes.Workloads.Inspect(old).Stamps(ctx, string(change.place))
-	if err != nil || change.place != v1alpha1.RestartedAtAnnotation || slices.Contains(known.history, change.stamp) {
+	if err != nil || change.place != workload.RestartedAt || slices.Contains(known.history, change.stamp) {
 		return known, err
 	}
 	if record := displaced.In(old.Object().GetAnnotations()); record.Has(change.stamp) {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
@@ -59,31 +60,12 @@ func (r restartable) described() policy.Workload {
 	}
 }
 
-// place is where a stamp stands: the key of an annotation of the Pod template, or restartAt.
-type place string
-
-// restartAt is the field by which an Argo Rollout restarts. On its template any annotation is a release, which the guard leaves alone.
-const restartAt place = "spec.restartAt"
-
-func (p place) path() []string {
-	if p == restartAt {
-		return []string{"spec", "restartAt"}
-	}
-	return []string{"spec", "template", "metadata", "annotations", string(p)}
-}
-
-// restored is the path of what a redirect puts back. The API server may have added the map of annotations for the stamp alone.
-func (p place) restored() []string {
-	path := p.path()
-	if p == restartAt {
-		return path
-	}
-	return path[:len(path)-1]
-}
+// place is where a stamp stands.
+type place = workload.Field
 
 // stamp is the value in a place, nil if it is absent. All texts of one second are the same restartAt.
 func (r restartable) stamp(in place) *string {
-	if in == restartAt {
+	if !in.InTemplate() {
 		if at, ok := second(r.Spec.RestartAt); ok {
 			return new(at.Format(time.RFC3339))
 		}
@@ -104,14 +86,11 @@ func second(value *string) (time.Time, bool) {
 // placeOf names the place by which a write restarts. Rancher's annotation counts if restartedAt stays.
 func placeOf(old, updated restartable) place {
 	changes := func(in place) bool { return !ptr.Equal(old.stamp(in), updated.stamp(in)) }
-	switch {
-	case updated.Kind == string(v1alpha1.ArgoRollout):
-		return restartAt
-	case changes(registration.RancherAnnotation) && !changes(v1alpha1.RestartedAtAnnotation):
+	own := workload.RestartField(v1alpha1.WorkloadKind(updated.Kind))
+	if own.InTemplate() && !changes(own) && changes(registration.RancherAnnotation) {
 		return registration.RancherAnnotation
-	default:
-		return v1alpha1.RestartedAtAnnotation
 	}
+	return own
 }
 
 // flaggerID is the annotation of the Pod template that Flagger renews whenever it promotes a target.

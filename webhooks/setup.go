@@ -26,6 +26,8 @@ type Options struct {
 	Namespace string
 	// WatchNamespaces are the namespaces whose objects are cached; nil stands for all.
 	WatchNamespaces []string
+	// Workloads serves the workloads from the cache of the manager.
+	Workloads workload.Store
 	// ServiceAccount is the name of KICK's service account in that namespace. If it is empty, the guard treats no user as KICK.
 	ServiceAccount string
 	// Exempt lists the users and groups that may restart managed workloads by hand.
@@ -55,7 +57,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	if err != nil {
 		return fmt.Errorf("register the metrics: %w", err)
 	}
-	workloads := &workload.Client{Cache: mgr.GetCache(), Live: &sparingReader{Reader: mgr.GetAPIReader(), clock: clock.RealClock{}}}
+	workloads := &workload.Client{Cache: options.Workloads, Live: &sparingReader{Reader: mgr.GetAPIReader(), clock: clock.RealClock{}}}
 	scopes := &facts.Scopes{Cache: mgr.GetCache(), Workloads: workloads, Reserved: options.Namespace, Watched: options.WatchNamespaces}
 	stored := ledger.Follower{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
 	restarts := &guard{

@@ -24,6 +24,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/watching"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/process"
 	"github.com/kick-dev/kick/internal/readiness"
 	"github.com/kick-dev/kick/internal/report"
@@ -32,9 +33,10 @@ import (
 
 // replica holds the components of one manager process.
 type replica struct {
-	options options
-	config  *rest.Config
-	sources *source.Cache
+	options   options
+	config    *rest.Config
+	sources   *source.Cache
+	workloads workload.Cache
 	// requests watches the requests of all namespaces.
 	requests *lean.Requests
 	clock    *servertime.Clock
@@ -101,6 +103,7 @@ func (r *replica) discover(ctx context.Context) error {
 func (r *replica) assemble() error {
 	settings := managerOptions(r.options, r.sources)
 	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return r.kinds, nil }
+	settings.Cache.NewInformer = r.workloads.Serving(settings.Cache.NewInformer)
 	if len(r.options.watchNamespaces) == 0 { // The cache does not tell the informer of a single namespace which one that is.
 		settings.Cache.NewInformer = r.requests.Serving(settings.Cache.NewInformer)
 	}
@@ -110,6 +113,11 @@ func (r *replica) assemble() error {
 	}
 	if r.mgr, err = ctrl.NewManager(r.config, settings); err != nil {
 		return fmt.Errorf("set up the manager: %w", err)
+	}
+	for _, object := range workload.Objects() { // Every replica watches the workloads, because the webhooks read them too.
+		if _, err := r.mgr.GetCache().GetInformer(context.Background(), object); err != nil {
+			return fmt.Errorf("set up the cache of %T: %w", object, err)
+		}
 	}
 	if err := report.RegisterBuild(metrics.Registry, version); err != nil {
 		return fmt.Errorf("register the version: %w", err)
@@ -134,6 +142,7 @@ func (r *replica) addControllers() error {
 		Namespace:             o.namespace,
 		WatchNamespaces:       cachedNamespaces(o),
 		Sources:               r.sources.Reader(r.mgr.GetCache()),
+		Workloads:             &r.workloads,
 		RequestTTL:            o.requestTTL,
 		HistoryTTL:            o.historyTTL,
 		Workers:               o.workers,
@@ -152,6 +161,7 @@ func (r *replica) addWebhooks() error {
 	err := webhooks.SetupWithManager(r.mgr, webhooks.Options{
 		Namespace:       o.namespace,
 		WatchNamespaces: cachedNamespaces(o),
+		Workloads:       &r.workloads,
 		ServiceAccount:  o.serviceAccount,
 		Exempt:          o.exempt,
 		Clock:           r.clock,

@@ -66,8 +66,7 @@ func (c *Controller) recordWish(ctx context.Context, target *workload.Workload, 
 // removeWish removes the annotation from exactly this version of the workload. A later version may carry another wish.
 func (c *Controller) removeWish(ctx context.Context, target *workload.Workload) error {
 	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"annotations":{%q:null}}}`, target.Version(), wish.Annotation)
-	object := target.Object().DeepCopyObject().(client.Object)
-	if err := c.Client.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch)); err != nil {
+	if err := c.Client.Patch(ctx, target.Blank(), client.RawPatch(types.MergePatchType, patch)); err != nil {
 		return fmt.Errorf("remove the annotation %s from workload %s: %w", wish.Annotation, target.Key, err)
 	}
 	return nil

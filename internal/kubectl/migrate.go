@@ -18,6 +18,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
@@ -111,7 +112,7 @@ func (m migrationReader) managedWorkloads(ctx context.Context) ([]migrate.Worklo
 	}
 	var workloads []migrate.Workload
 	for _, w := range list {
-		if w.Key.Kind != v1alpha1.ArgoRollout { // Rollouts count whether KICK is set up for them or not.
+		if workload.BuiltIn(w.Key.Kind) { // Rollouts count whether KICK is set up for them or not.
 			workloads = append(workloads, migrate.WorkloadOf(w))
 		}
 	}

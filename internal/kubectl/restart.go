@@ -141,7 +141,7 @@ func (s restarter) askAll(ctx context.Context, installed *installation.Manager, 
 			}
 		case len(chosen.named) > 0:
 			failures = errors.Join(failures,
-				fmt.Errorf("%s, so KICK does not restart it; `%s` does", notManaged(target.Key), nativeRestart(target)))
+				fmt.Errorf("%s, so KICK does not restart it; `%s` does", notManaged(target.Key), workload.RestartCommand(target.Key.Kind)))
 		default:
 			s.say("%s: skipped, because no policy selects it", name)
 		}
@@ -150,14 +150,6 @@ func (s restarter) askAll(ctx context.Context, installed *installation.Manager, 
 		return nil, errors.New("KICK manages none of these workloads; `kubectl rollout restart` restarts them")
 	}
 	return restarts, failures
-}
-
-// nativeRestart is the command that restarts a workload without KICK.
-func nativeRestart(target *workload.Workload) string {
-	if target.Key.Kind == v1alpha1.ArgoRollout {
-		return "kubectl argo rollouts restart"
-	}
-	return "kubectl rollout restart"
 }
 
 // ask writes the manual restart to the workload's request, and creates the request if there is none.

@@ -120,8 +120,8 @@ func shown(key workload.Key) string { return key.ID().String() }
 // notManaged says that no policy selects a workload.
 func notManaged(key workload.Key) string {
 	said := fmt.Sprintf("%s is not managed: no policy selects it in namespace %s", shown(key), key.Namespace)
-	if key.Kind == v1alpha1.ArgoRollout {
-		said += " and has Rollout in discovery.kinds"
+	if !workload.BuiltIn(key.Kind) {
+		said += fmt.Sprintf(" and has %s in discovery.kinds", key.Kind)
 	}
 	return said
 }

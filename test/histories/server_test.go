@@ -121,22 +121,38 @@ func (s store) Get(_ context.Context, key client.ObjectKey, target client.Object
 	return nil
 }
 
-// List implements client.Reader. A field selector stands for the index of workloads by their sources.
+// List implements client.Reader.
 func (s store) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
 	wanted := (&client.ListOptions{}).ApplyOptions(options)
 	var items []runtime.Object
 	for _, object := range s.all(kindOf(list)) {
-		if wanted.FieldSelector != nil {
-			name, _ := wanted.FieldSelector.RequiresExactMatch(workloads.ReferenceIndex)
-			if !slices.Contains(workloads.References(object), name) {
-				continue
-			}
-		}
 		if wanted.Namespace == "" || wanted.Namespace == object.GetNamespace() {
 			items = append(items, object.DeepCopyObject())
 		}
 	}
 	return meta.SetList(list, items)
+}
+
+// workloadCache is a store of slimmed workloads as a workloads.Store.
+type workloadCache struct{ objects store }
+
+func (c workloadCache) Get(_ context.Context, key workloads.Key) (*workloads.Workload, error) {
+	w, _ := workloads.Of(c.objects[address{string(key.Kind), key.Name}])
+	return w, nil
+}
+
+func (c workloadCache) List(_ context.Context, namespace, term string) (found []*workloads.Workload, err error) {
+	for _, kind := range workloads.Objects() {
+		for _, object := range c.objects.all(kindOf(kind)) {
+			w, _ := workloads.Of(object)
+			inNamespace := namespace == "" || namespace == w.Key.Namespace
+			hasTerm := term == "" || slices.Contains(w.Terms(), term)
+			if inNamespace && hasTerm {
+				found = append(found, w)
+			}
+		}
+	}
+	return found, nil
 }
 
 // all returns the objects of a kind, sorted by name.

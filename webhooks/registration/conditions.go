@@ -7,12 +7,14 @@ package registration
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
 // The names of the webhooks.
@@ -52,7 +54,7 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 			notBy(account),
 			{
 				Name:       "stamp-written",
-				Expression: byKind(instantWritten(), written(v1alpha1.RestartedAtAnnotation)+" || "+written(RancherAnnotation)),
+				Expression: byKind(instantWritten(), written(workload.RestartedAt)+" || "+written(RancherAnnotation)),
 			},
 		}
 	case Sources:
@@ -124,23 +126,31 @@ func notOnlySuspended() admissionregistrationv1.MatchCondition {
 	}
 }
 
-// The annotation restartedAt of the Pod template, now and before: optional values.
-var (
-	stamp       = fmt.Sprintf(annotation, "object", v1alpha1.RestartedAtAnnotation)
-	formerStamp = fmt.Sprintf(annotation, "oldObject", v1alpha1.RestartedAtAnnotation)
-)
+// The annotation restartedAt of the Pod template, now and before.
+var stamp, formerStamp = valuesOf(workload.RestartedAt)
 
-const annotation = "%s.?spec.?template.?metadata.?annotations[?%q]"
+// valuesOf returns the expressions for the optional value of a field, now and before.
+func valuesOf(field workload.Field) (now, before string) {
+	var selection string
+	for _, name := range field.Path() {
+		if !strings.ContainsAny(name, "./-") {
+			selection += ".?" + name
+		} else {
+			selection += fmt.Sprintf("[?%q]", name)
+		}
+	}
+	return "object" + selection, "oldObject" + selection
+}
 
 // written matches if an annotation of the Pod template is added or changed, even to the empty value.
-func written(key string) string {
-	value := fmt.Sprintf(annotation, "object", key)
-	return value + ".hasValue() && " + value + " != " + fmt.Sprintf(annotation, "oldObject", key)
+func written(annotation workload.Field) string {
+	now, before := valuesOf(annotation)
+	return now + ".hasValue() && " + now + " != " + before
 }
 
 func restartWritten() admissionregistrationv1.MatchCondition {
 	return admissionregistrationv1.MatchCondition{
-		Name: "restart-written", Expression: byKind(instantWritten(), written(v1alpha1.RestartedAtAnnotation)),
+		Name: "restart-written", Expression: byKind(instantWritten(), written(workload.RestartedAt)),
 	}
 }
 

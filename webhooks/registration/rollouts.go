@@ -6,6 +6,7 @@ import (
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/feature"
 )
 
@@ -28,11 +29,8 @@ func byKind(rollout, other string) string {
 	return fmt.Sprintf(`object.?kind.orValue("") == %q ? (%s) : (%s)`, v1alpha1.ArgoRollout, rollout, other)
 }
 
-// The field restartAt of a Rollout, now and before: optional values.
-const (
-	instant       = "object.?spec.?restartAt"
-	formerInstant = "oldObject.?spec.?restartAt"
-)
+// The field restartAt of a Rollout, now and before.
+var instant, formerInstant = valuesOf(workload.RestartAt)
 
 // compared compares two values of restartAt in whole seconds, since the Rollout's controller rewrites the text in UTC and without a
 // fraction. The CRD only admits dates. Equal texts are not parsed, so a stored date that CEL cannot read blocks no other write.

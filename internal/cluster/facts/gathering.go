@@ -121,12 +121,8 @@ func (g *Gathering) rested() time.Duration {
 	return g.Sighting.rest(g.Workload, g.Local.Now()) - restedAfter
 }
 
-// still reports whether the Pods have been the same for so long that a lagging list shows them. A new process has not seen any workload
-// rest yet, and goes by the date of its status.
-func (g *Gathering) still() bool {
-	moved := g.Workload.LastMove()
-	return g.rested() > 0 || g.trustsCache && !moved.IsZero() && g.Now().Sub(moved) > restedAfter+time.Second
-}
+// still reports whether the Pods have been the same for so long that a lagging list shows them.
+func (g *Gathering) still() bool { return g.rested() > 0 }
 
 // Supply reads a fact that the decision lacks. The caller answers NeedRoom and NeedPeers itself.
 func (g *Gathering) Supply(ctx context.Context, need assess.Need) (err error) {

@@ -44,12 +44,7 @@ func TestOnlyAWorkloadAtRestIsJudgedFromCaches(t *testing.T) {
 		provider  v1alpha1.GitOpsProvider
 		// running is how long the Pods count as running without a list.
 		running time.Duration
-		// dated is the age of the status by the API server, and lags is true if that alone permits a lagging list.
-		dated time.Duration
-		lags  bool
 	}{
-		"it is old, and new to KICK": {dated: time.Hour, lags: true},
-		"its status is recent":       {dated: restedAfter},
 		"it has just changed":        {unchanged: restedAfter},
 		"it has rested a little":     {unchanged: restedAfter + 3*time.Second, running: 3 * time.Second},
 		"it has rested for long":     {unchanged: time.Hour, running: time.Hour - restedAfter},
@@ -71,10 +66,7 @@ func TestOnlyAWorkloadAtRestIsJudgedFromCaches(t *testing.T) {
 				ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", ResourceVersion: "7", Generation: 1},
 				Status:     appsv1.DeploymentStatus{ObservedGeneration: 1, Replicas: 1, UpdatedReplicas: 1, AvailableReplicas: 1},
 			})
-			if tc.dated > 0 {
-				web.Object().SetManagedFields([]metav1.ManagedFieldsEntry{{Subresource: "status", Time: new(metav1.NewTime(clock.Now().Add(-tc.dated)))}})
-			}
-			scopes := &Scopes{Cache: cache, Budgets: budget.Reader{Client: cache}, Workloads: &workload.Client{Cache: cache, Live: live}}
+			scopes := &Scopes{Cache: cache, Budgets: budget.Reader{Client: cache}, Workloads: &workload.Client{Live: live}}
 			g := (&Gatherer{Scopes: scopes, Owners: noOwners{}, Now: clock.Now, Local: clock}).Begin(web)
 			g.Sighting = g.Sighting.Next(web, clock.Now().Add(-tc.unchanged))
 			if err := g.ForRequest(t.Context(), &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: tc.phase}}); err != nil {
@@ -83,7 +75,7 @@ func TestOnlyAWorkloadAtRestIsJudgedFromCaches(t *testing.T) {
 			if since := g.Facts.Evidence.RunsSince; since.IsZero() != (tc.running == 0) || tc.running > 0 && clock.Since(since) != tc.running {
 				t.Errorf("the Pods run since %s, want for %s", since, tc.running)
 			}
-			for i, want := range []bool{tc.running > 0 || tc.lags, false} {
+			for i, want := range []bool{tc.running > 0, false} {
 				if err := g.Supply(t.Context(), assess.NeedPods); err != nil || lagging != want || g.Facts.Evidence.PodsLate != want {
 					t.Errorf("list %d may lag: %t, is marked so: %t, want %t (%v)", i+1, lagging, g.Facts.Evidence.PodsLate, want, err)
 				}

@@ -35,7 +35,7 @@ func followed(w *workload.Workload, scope policy.Scope) []deps.Reference {
 	if !scope.FollowsCSI() {
 		return nil
 	}
-	return slices.DeleteFunc(csi.Classes(w.PodSpecs()...), func(class deps.Reference) bool { return !scope.FollowsClass(class.Name) })
+	return slices.DeleteFunc(w.Classes(), func(class deps.Reference) bool { return !scope.FollowsClass(class.Name) })
 }
 
 // observeMounts takes the statuses of the classes. Only the Pods tell whose a status is, so a rotation or a request costs a list.

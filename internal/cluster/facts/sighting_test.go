@@ -51,6 +51,7 @@ func TestASourcePrecedesTheTemplateThatTheControllerHadNotSeenYet(t *testing.T) 
 		w := deployment(t, "web", "1", generation)
 		object := w.Object().(*appsv1.Deployment)
 		object.ResourceVersion, object.Spec.Template, object.Status.ObservedGeneration = version, running(image), observed
+		w, _ = workload.Of(object)
 		return w
 	}
 	for _, step := range []struct {
@@ -112,6 +113,7 @@ func TestASightingDatesTheLastStepOfARollout(t *testing.T) {
 		object.Status = appsv1.DeploymentStatus{
 			ObservedGeneration: step.generation, Replicas: step.updated, UpdatedReplicas: step.updated, AvailableReplicas: step.available,
 		}
+		w, _ = workload.Of(object)
 		seen = seen.Next(w, began.Add(time.Duration(second)*time.Second))
 		if got := int(seen.progressedAt.Sub(began).Seconds()); got != step.stepped {
 			t.Errorf("%s: the last step was in second %d, want %d", step.name, got, step.stepped)

@@ -81,7 +81,7 @@ func lenderOf(object any) []string {
 }
 
 func ownerOf(object any) []string {
-	set := object.(*appsv1.ReplicaSet)
+	set := object.(*workload.ReplicaSet)
 	if owner := metav1.GetControllerOfNoCopy(set); owner != nil && owner.Kind == string(v1alpha1.ArgoRollout) {
 		return []string{set.Namespace + "/" + owner.Name}
 	}
@@ -159,10 +159,10 @@ func (c *Cache) joined(object any) *workload.Rollout {
 	if !found {
 		return nil
 	}
-	var sets []appsv1.ReplicaSet
+	var sets []*workload.ReplicaSet
 	for _, set := range c.sets.ByIndex(byOwner, r.Namespace+"/"+r.Name) {
-		sets = append(sets, *set.(*appsv1.ReplicaSet))
+		sets = append(sets, set.(*workload.ReplicaSet))
 	}
-	slices.SortFunc(sets, func(a, b appsv1.ReplicaSet) int { return cmp.Compare(a.Name, b.Name) })
-	return r.With(sets)
+	slices.SortFunc(sets, func(a, b *workload.ReplicaSet) int { return cmp.Compare(a.Name, b.Name) })
+	return r.WithCached(sets)
 }

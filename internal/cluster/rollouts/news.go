@@ -3,7 +3,6 @@ package rollouts
 import (
 	"context"
 
-	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/internal/cluster/optional"
@@ -28,7 +27,7 @@ func (c *Cache) rolloutChanged(ctx context.Context, before, after any) {
 
 func (c *Cache) setChanged(ctx context.Context, before, after any) {
 	for _, object := range []any{before, after} {
-		if set, found := object.(*appsv1.ReplicaSet); found && len(ownerOf(set)) > 0 {
+		if set, found := object.(*workload.ReplicaSet); found && len(ownerOf(set)) > 0 {
 			c.tell(ctx, c.rollouts.Get(set.Namespace, metav1.GetControllerOfNoCopy(set).Name), false)
 		}
 	}

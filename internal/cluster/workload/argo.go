@@ -2,20 +2,17 @@ package workload
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -23,6 +20,15 @@ import (
 type Rollout struct {
 	metav1.TypeMeta `json:",inline"`
 	argo.Rollout    `json:",inline"`
+	// In a cache, Template replaces the Pod template of the Rollout, and SetTemplates those of its ReplicaSets, by name.
+	Template     *PodTemplate            `json:"-"`
+	SetTemplates map[string]*PodTemplate `json:"-"`
+}
+
+// ReplicaSet is a ReplicaSet of a Rollout in a cache. Template replaces its Pod template.
+type ReplicaSet struct {
+	appsv1.ReplicaSet `json:",inline"`
+	Template          *PodTemplate `json:"-"`
 }
 
 // RolloutList is a list of Rollouts.
@@ -35,7 +41,7 @@ type RolloutList struct {
 
 // DeepCopyObject implements runtime.Object.
 func (r *Rollout) DeepCopyObject() runtime.Object {
-	return &Rollout{TypeMeta: r.TypeMeta, Rollout: *r.Clone()}
+	return &Rollout{TypeMeta: r.TypeMeta, Rollout: *r.Clone(), Template: r.Template, SetTemplates: r.SetTemplates}
 }
 
 // DeepCopyObject implements runtime.Object.
@@ -54,15 +60,28 @@ func AddToScheme(scheme *runtime.Scheme) error {
 	return nil
 }
 
-var argoRollout = &kind{
-	short:       "ro",
-	is:          is[*Rollout],
-	object:      func() client.Object { return &Rollout{} },
-	template:    func(o client.Object) *corev1.PodTemplateSpec { return o.(*Rollout).Template() },
-	selector:    func(o client.Object) *metav1.LabelSelector { return o.(*Rollout).Selector() },
-	state:       func(o client.Object) rollout.State { return o.(*Rollout).State() },
-	observed:    func(o client.Object) int64 { return o.(*Rollout).Observed() },
-	replicaSets: true,
+// podTemplate returns the newest Pod template, with the sources of all templates from which evicted Pods would return.
+func (r *Rollout) podTemplate() PodTemplate {
+	read := func(cached *PodTemplate, template *corev1.PodTemplateSpec) PodTemplate {
+		if cached != nil {
+			return *cached
+		}
+		return readTemplate(template)
+	}
+	newest := read(r.Template, &r.Spec.Template.PodTemplateSpec)
+	if set := r.Referenced(); set != nil {
+		newest = read(r.SetTemplates[set.Name], &set.Spec.Template)
+	}
+	var references, classes []deps.Reference
+	running := r.Running()
+	for _, set := range running {
+		template := read(r.SetTemplates[set.Name], &set.Spec.Template)
+		references, classes = append(references, template.references...), append(classes, template.classes...)
+	}
+	if len(running) > 0 {
+		newest.references, newest.classes = deps.Merge(references), deps.Merge(classes)
+	}
+	return newest
 }
 
 // With returns the Rollout with those of the ReplicaSets that it controls. It shares memory with both.
@@ -77,49 +96,33 @@ func (r *Rollout) With(sets []appsv1.ReplicaSet) *Rollout {
 	return &joined
 }
 
-// SlimRollout drops the fields that no decision reads, as Slim does.
-func SlimRollout(r *Rollout) {
-	slimMetadata(r)
-	slimTemplate(&r.Spec.Template.PodTemplateSpec)
+// WithCached is With for a Rollout and ReplicaSets from a cache.
+func (r *Rollout) WithCached(cached []*ReplicaSet) *Rollout {
+	sets, templates := make([]appsv1.ReplicaSet, len(cached)), map[string]*PodTemplate{}
+	for i, set := range cached {
+		sets[i], templates[set.Name] = set.ReplicaSet, set.Template
+	}
+	joined := r.With(sets)
+	joined.SetTemplates = templates
+	return joined
 }
 
-// SlimReplicaSet drops the fields of a Rollout's ReplicaSet that no decision reads.
-func SlimReplicaSet(set *appsv1.ReplicaSet) {
+// SlimRollout prepares a Rollout for a cache.
+func SlimRollout(r *Rollout) {
+	r.ObjectMeta = slimMetadata(r)
+	r.Template = new(readTemplate(&r.Spec.Template.PodTemplateSpec).slim())
+	r.Spec.Template = argo.Template{}
+}
+
+// SlimReplicaSet prepares the ReplicaSet of a Rollout for a cache.
+func SlimReplicaSet(set *ReplicaSet) {
 	set.ObjectMeta = metav1.ObjectMeta{
 		Namespace: set.Namespace, Name: set.Name, UID: set.UID, OwnerReferences: set.OwnerReferences,
 		Labels: map[string]string{argo.HashLabel: set.Labels[argo.HashLabel]},
 	}
-	set.Status = appsv1.ReplicaSetStatus{
-		Replicas: set.Status.Replicas, ReadyReplicas: set.Status.ReadyReplicas, AvailableReplicas: set.Status.AvailableReplicas,
-	}
-	slimTemplate(&set.Spec.Template)
-}
-
-// stampRollout writes spec.restartAt and nothing else. An annotation under spec.template would start a release, and beside a
-// workloadRef it can make the Rollout lose all its Pods.
-func (c *Client) stampRollout(ctx context.Context, judged *Workload, value string) error {
-	current := judged
-	for range stampTries {
-		patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"resourceVersion":%q},"spec":{"restartAt":%q}}`,
-			judged.UID(), current.Version(), value)
-		err := c.patch(ctx, judged, client.RawPatch(types.MergePatchType, patch), value)
-		if !apierrors.IsConflict(err) {
-			return err
-		}
-		if current, err = c.Read(ctx, judged.Key); err != nil {
-			return err
-		}
-		if !sameForDecision(judged, current) {
-			return ErrMoved
-		}
-	}
-	return ErrMoved
-}
-
-// TakeBack removes the stamp from exactly this version of an Argo Rollout. That stops its restart, and rolls nothing.
-func (c *Client) TakeBack(ctx context.Context, judged *Workload) error {
-	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"resourceVersion":%q},"spec":{"restartAt":null}}`, judged.UID(), judged.Version())
-	return c.patch(ctx, judged, client.RawPatch(types.MergePatchType, patch), "")
+	set.Status.Conditions = nil
+	set.Template = new(readTemplate(&set.Spec.Template).slim())
+	set.Spec.Template = corev1.PodTemplateSpec{}
 }
 
 // Evicted is what the Pods of an Argo Rollout show.

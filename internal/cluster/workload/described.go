@@ -43,15 +43,22 @@ func Redescribed(before, after client.Object) bool {
 		!slices.EqualFunc(before.GetOwnerReferences(), after.GetOwnerReferences(), sameOwner) {
 		return true
 	}
-	return old.Generation() != now.Generation() && !(maps.Equal(old.PodLabels(), now.PodLabels()) &&
-		sameInstructions(old.TemplateAnnotations(), now.TemplateAnnotations()) && reflect.DeepEqual(old.PodSpecs(), now.PodSpecs()))
+	return !sameTemplate(&old.template, &now.template)
+}
+
+// sameTemplate compares what policies select by, and the sources.
+func sameTemplate(old, now *PodTemplate) bool {
+	return maps.Equal(old.labels, now.labels) && sameInstructions(old.annotations, now.annotations) &&
+		reflect.DeepEqual(old.references, now.references) && reflect.DeepEqual(old.classes, now.classes)
 }
 
 // sameInstructions compares annotations, except for those that every restart changes.
 func sameInstructions(before, after map[string]string) bool {
 	within := func(some, others map[string]string) bool {
 		for name, value := range some {
-			if other, has := others[name]; (!has || other != value) && !slices.Contains(ofRestarts, name) {
+			other, has := others[name]
+			same := has && other == value
+			if !same && !slices.Contains(ofRestarts, name) {
 				return false
 			}
 		}

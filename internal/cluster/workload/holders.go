@@ -23,27 +23,27 @@ import (
 // stampField is the stamp as managedFields name it.
 const stampField = `"f:` + v1alpha1.RestartedAtAnnotation + `"`
 
-// heldByAnother is all that the cache keeps of managedFields, for a workload whose stamp another writer holds.
-var heldByAnother = []metav1.ManagedFieldsEntry{{FieldsV1: metav1.NewFieldsV1("{" + stampField + ":{}}")}}
-
 // holds reports whether a field manager owns a field. Searching the text is enough, and much cheaper than parsing it.
 func holds(entry metav1.ManagedFieldsEntry, field string) bool {
 	return entry.Subresource == "" && entry.FieldsV1 != nil && strings.Contains(entry.FieldsV1.GetRawString(), field)
 }
 
-// stampHeld reports whether a writer other than KICK has set the present stamp, or has it in a manifest.
-func (w *Workload) stampHeld() bool {
-	stamp := w.Stamp()
-	return stamp != "" && (strings.Contains(w.object.GetAnnotations()[corev1.LastAppliedConfigAnnotation], stamp) ||
-		slices.ContainsFunc(w.object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-			return entry.Manager != v1alpha1.FieldManager && holds(entry, stampField)
-		}))
+// heldByAnother reports whether a writer other than KICK has set the stamp of an object, or has it in a manifest.
+func heldByAnother(object metav1.Object, stamp string) bool {
+	if stamp == "" {
+		return false
+	}
+	inManifest := strings.Contains(object.GetAnnotations()[corev1.LastAppliedConfigAnnotation], stamp)
+	another := func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Manager != v1alpha1.FieldManager && holds(entry, stampField)
+	}
+	return inManifest || slices.ContainsFunc(object.GetManagedFields(), another)
 }
 
 // OwnStamp reports whether the template has a stamp of KICK's on which no other writer has a claim.
 func (w *Workload) OwnStamp() bool {
 	_, likeOwn := StampTime(w.Stamp())
-	return likeOwn && !w.stampHeld()
+	return likeOwn && !w.stampHeld
 }
 
 // StampTime reads a value in the form of KICK's stamps: a time in UTC with a fraction of a second. It reports false for other values.
@@ -68,7 +68,7 @@ func (w *Workload) Manifest() gitops.Manifest {
 
 // displacedBy returns the record that goes with a new stamp. It is empty if KICK has only ever overwritten its own stamps.
 func (c *Client) displacedBy(w *Workload, stamp string) (string, error) {
-	if c.SigningKey == nil {
+	if c.SigningKey == nil || !w.kind.restartField.InTemplate() {
 		return "", nil
 	}
 	key, record := c.SigningKey(), displaced.In(w.object.GetAnnotations())
@@ -95,7 +95,7 @@ func (c *Client) disown(ctx context.Context, stamped *Workload) (err error) {
 		if patch, err = disownPatch(stamped.object.GetManagedFields()); patch == nil {
 			return err
 		}
-		if err = c.Writer.Patch(ctx, stamped.blank(), client.RawPatch(types.JSONPatchType, patch),
+		if err = c.Writer.Patch(ctx, stamped.Blank(), client.RawPatch(types.JSONPatchType, patch),
 			client.FieldOwner(v1alpha1.FieldManager)); !apierrors.IsInvalid(err) {
 			return err
 		}
@@ -106,6 +106,13 @@ func (c *Client) disown(ctx context.Context, stamped *Workload) (err error) {
 		stamped = current
 	}
 	return err
+}
+
+// operation is one step of a JSON patch (RFC 6902).
+type operation struct {
+	Op    string `json:"op"`
+	Path  string `json:"path"`
+	Value any    `json:"value"`
 }
 
 // disownPatch takes the stamp out of KICK's entry in managedFields. It is nil if KICK does not own the stamp.
@@ -120,8 +127,7 @@ func disownPatch(entries []metav1.ManagedFieldsEntry) ([]byte, error) {
 	if err := owned.FromJSON(strings.NewReader(entries[index].FieldsV1.GetRawString())); err != nil {
 		return nil, fmt.Errorf("read the fields of KICK: %w", err)
 	}
-	stamp := fieldpath.MakePathOrDie("spec", "template", "metadata", "annotations", v1alpha1.RestartedAtAnnotation)
-	rest, err := owned.Difference(fieldpath.NewSet(stamp)).ToJSON()
+	rest, err := owned.Difference(fieldpath.NewSet(ManagedPath(RestartedAt.Path()))).ToJSON()
 	if err != nil {
 		return nil, fmt.Errorf("encode the fields of KICK: %w", err)
 	}

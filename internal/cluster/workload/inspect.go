@@ -36,24 +36,27 @@ func (c *Client) Inspect(workload *Workload) *Inspection {
 
 // Revision returns the current revision of the workload, nil if there is none yet. That of an Argo Rollout comes from Evicted.
 func (i *Inspection) Revision(ctx context.Context) (*rollout.Revision, error) {
-	if i.workload.kind.replicaSets {
+	w := i.workload
+	if w.Unseen() {
+		return nil, nil // The status and the revisions still belong to the former spec.
+	}
+	if w.kind.replicaSets {
 		if err := i.listReplicaSets(ctx); err != nil {
 			return nil, err
 		}
-		return found(rollout.DeploymentRevision(i.workload.object.(*appsv1.Deployment), i.replicaSets))
+		return found(rollout.DeploymentRevision(w.object, w.template.digest, w.updated, i.replicaSets))
 	}
 	var revisions appsv1.ControllerRevisionList
 	if err := i.list(ctx, &revisions); err != nil {
 		return nil, err
 	}
-	revision, ok := i.workload.kind.revision(i.workload.object, revisions.Items)
-	if ok && i.workload.kind.newestRevision {
-		var err error
-		if ok, err = i.unchanged(ctx); err != nil {
-			return nil, err
-		}
+	if !w.kind.newestRevision {
+		return found(rollout.StatefulSetRevision(w.object, w.updateRevision, revisions.Items))
 	}
-	return found(revision, ok)
+	if same, err := i.unchanged(ctx); !same {
+		return nil, err
+	}
+	return found(rollout.DaemonSetRevision(w.object, revisions.Items))
 }
 
 // unchanged reports whether the workload still has the judged spec. For a kind whose newest revision counts as current, a
@@ -177,7 +180,7 @@ func (i *Inspection) listReplicaSets(ctx context.Context) error {
 
 // list reads the objects that the workload's selector matches.
 func (i *Inspection) list(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	selector, err := metav1.LabelSelectorAsSelector(i.workload.kind.selector(i.workload.object))
+	selector, err := metav1.LabelSelectorAsSelector(i.workload.selector)
 	if err != nil {
 		return fmt.Errorf("parse the selector of workload %s: %w", i.workload.Key, err)
 	}

@@ -63,3 +63,21 @@ func TestReplicaSetsAreListedOnlyIfNamesDoNotShowTheOwner(t *testing.T) {
 		})
 	}
 }
+
+func TestThereIsNoRevisionUntilTheControllerHasSeenTheSpec(t *testing.T) {
+	for observed, want := range map[int64]bool{1: false, 2: true} {
+		set := &appsv1.StatefulSet{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db", UID: "db", Generation: 2},
+			Spec:       appsv1.StatefulSetSpec{Selector: &metav1.LabelSelector{}},
+			Status:     appsv1.StatefulSetStatus{ObservedGeneration: observed, UpdateRevision: "db-1"},
+		}
+		revision := &appsv1.ControllerRevision{ObjectMeta: metav1.ObjectMeta{
+			Namespace: "shop", Name: "db-1", OwnerReferences: []metav1.OwnerReference{{UID: "db", Controller: new(true)}},
+		}}
+		live := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(revision).Build()
+		got, err := (&workload.Client{Live: live}).Inspect(cached(t, set)).Revision(t.Context())
+		if err != nil || (got != nil) != want {
+			t.Errorf("generation %d is observed: revision %v, error %v", observed, got, err)
+		}
+	}
+}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -17,76 +16,87 @@ import (
 // kind holds what differs between the kinds.
 type kind struct {
 	// short is the abbreviation that kubectl accepts.
-	short    string
-	is       func(client.Object) bool
-	object   func() client.Object
-	template func(client.Object) *corev1.PodTemplateSpec
-	selector func(client.Object) *metav1.LabelSelector
-	state    func(client.Object) rollout.State
-	// list is nil for a kind that the cache of the manager does not hold. Such a kind has no reduce either.
+	short  string
+	object func() client.Object
+	// list is nil for a kind that is not built in.
 	list func() client.ObjectList
-	// reduce drops the fields that state and revision do not read.
-	reduce func(client.Object)
+	// restartField is where the restart time is written, and restartCommand writes it without KICK.
+	restartField   Field
+	restartCommand string
 	// replicaSets is true if Pods belong to ReplicaSets, which are then also the revisions.
 	replicaSets bool
-	// revision finds the current revision among ControllerRevisions, where there are no ReplicaSets.
-	revision func(client.Object, []appsv1.ControllerRevision) (rollout.Revision, bool)
-	// observed is the generation that the controller of the workload has seen.
-	observed func(client.Object) int64
 	// newestRevision is true if the workload does not name its current revision, so that the newest one counts.
 	newestRevision bool
 }
 
+const rolloutRestart = "kubectl rollout restart"
+
 var kinds = map[v1alpha1.WorkloadKind]*kind{
-	v1alpha1.ArgoRollout: argoRollout,
 	v1alpha1.Deployment: {
-		short:       "deploy",
-		is:          is[*appsv1.Deployment],
-		object:      func() client.Object { return &appsv1.Deployment{} },
-		list:        func() client.ObjectList { return &appsv1.DeploymentList{} },
-		template:    func(o client.Object) *corev1.PodTemplateSpec { return &o.(*appsv1.Deployment).Spec.Template },
-		selector:    func(o client.Object) *metav1.LabelSelector { return o.(*appsv1.Deployment).Spec.Selector },
-		state:       func(o client.Object) rollout.State { return rollout.OfDeployment(o.(*appsv1.Deployment)) },
-		reduce:      func(o client.Object) { rollout.ReduceDeployment(o.(*appsv1.Deployment)) },
-		observed:    func(o client.Object) int64 { return o.(*appsv1.Deployment).Status.ObservedGeneration },
-		replicaSets: true,
+		short:        "deploy",
+		object:       func() client.Object { return &appsv1.Deployment{} },
+		list:         func() client.ObjectList { return &appsv1.DeploymentList{} },
+		restartField: RestartedAt, restartCommand: rolloutRestart, replicaSets: true,
 	},
 	v1alpha1.StatefulSet: {
-		short:    "sts",
-		is:       is[*appsv1.StatefulSet],
-		object:   func() client.Object { return &appsv1.StatefulSet{} },
-		list:     func() client.ObjectList { return &appsv1.StatefulSetList{} },
-		template: func(o client.Object) *corev1.PodTemplateSpec { return &o.(*appsv1.StatefulSet).Spec.Template },
-		selector: func(o client.Object) *metav1.LabelSelector { return o.(*appsv1.StatefulSet).Spec.Selector },
-		state:    func(o client.Object) rollout.State { return rollout.OfStatefulSet(o.(*appsv1.StatefulSet)) },
-		reduce:   func(o client.Object) { rollout.ReduceStatefulSet(o.(*appsv1.StatefulSet)) },
-		revision: func(o client.Object, revisions []appsv1.ControllerRevision) (rollout.Revision, bool) {
-			return rollout.StatefulSetRevision(o.(*appsv1.StatefulSet), revisions)
-		},
-		observed: func(o client.Object) int64 { return o.(*appsv1.StatefulSet).Status.ObservedGeneration },
+		short:        "sts",
+		object:       func() client.Object { return &appsv1.StatefulSet{} },
+		list:         func() client.ObjectList { return &appsv1.StatefulSetList{} },
+		restartField: RestartedAt, restartCommand: rolloutRestart,
 	},
 	v1alpha1.DaemonSet: {
-		short:    "ds",
-		is:       is[*appsv1.DaemonSet],
-		object:   func() client.Object { return &appsv1.DaemonSet{} },
-		list:     func() client.ObjectList { return &appsv1.DaemonSetList{} },
-		template: func(o client.Object) *corev1.PodTemplateSpec { return &o.(*appsv1.DaemonSet).Spec.Template },
-		selector: func(o client.Object) *metav1.LabelSelector { return o.(*appsv1.DaemonSet).Spec.Selector },
-		state:    func(o client.Object) rollout.State { return rollout.OfDaemonSet(o.(*appsv1.DaemonSet)) },
-		reduce:   func(o client.Object) { rollout.ReduceDaemonSet(o.(*appsv1.DaemonSet)) },
-		// See rollout.DaemonSetRevision.
-		newestRevision: true,
-		revision: func(o client.Object, revisions []appsv1.ControllerRevision) (rollout.Revision, bool) {
-			return rollout.DaemonSetRevision(o.(*appsv1.DaemonSet), revisions)
-		},
-		observed: func(o client.Object) int64 { return o.(*appsv1.DaemonSet).Status.ObservedGeneration },
+		short:        "ds",
+		object:       func() client.Object { return &appsv1.DaemonSet{} },
+		list:         func() client.ObjectList { return &appsv1.DaemonSetList{} },
+		restartField: RestartedAt, restartCommand: rolloutRestart, newestRevision: true,
+	},
+	v1alpha1.ArgoRollout: {
+		short:        "ro",
+		object:       func() client.Object { return &Rollout{} },
+		restartField: RestartAt, restartCommand: "kubectl argo rollouts restart", replicaSets: true,
 	},
 }
 
-func is[T client.Object](object client.Object) bool {
-	_, ok := object.(T)
-	return ok
+// Of reads a workload from its object, or from what Slim has made of it. It reports false for an object of another kind.
+func Of(object client.Object) (*Workload, bool) {
+	var w *Workload
+	switch o := object.(type) {
+	case *entry:
+		return &o.workload, true
+	case *appsv1.Deployment:
+		w = newWorkload(v1alpha1.Deployment, o, o.Spec.Selector, readTemplate(&o.Spec.Template))
+		w.state, w.observed = rollout.OfDeployment(o), o.Status.ObservedGeneration
+		w.updated = o.Status.UpdatedReplicas > 0
+	case *appsv1.StatefulSet:
+		w = newWorkload(v1alpha1.StatefulSet, o, o.Spec.Selector, readTemplate(&o.Spec.Template))
+		w.state, w.observed = rollout.OfStatefulSet(o), o.Status.ObservedGeneration
+		w.updateRevision = o.Status.UpdateRevision
+	case *appsv1.DaemonSet:
+		w = newWorkload(v1alpha1.DaemonSet, o, o.Spec.Selector, readTemplate(&o.Spec.Template))
+		w.state, w.observed = rollout.OfDaemonSet(o), o.Status.ObservedGeneration
+	case *Rollout:
+		w = newWorkload(v1alpha1.ArgoRollout, o, o.Selector(), o.podTemplate())
+		w.state, w.observed = o.State(), o.Observed()
+		w.stamp, w.workloadRef = o.Stamp(), o.Lender()
+	default:
+		return nil, false
+	}
+	w.stampHeld = heldByAnother(object, w.stamp)
+	return w, true
 }
+
+func newWorkload(name v1alpha1.WorkloadKind, object client.Object, selector *metav1.LabelSelector, template PodTemplate) *Workload {
+	return &Workload{
+		Key:  Key{Namespace: object.GetNamespace(), Kind: name, Name: object.GetName()},
+		kind: kinds[name], object: object, selector: selector, template: template, stamp: template.annotations[string(RestartedAt)],
+	}
+}
+
+// RestartField says where the restart time of a known kind is written.
+func RestartField(name v1alpha1.WorkloadKind) Field { return kinds[name].restartField }
+
+// RestartCommand restarts a workload of a known kind without KICK.
+func RestartCommand(name v1alpha1.WorkloadKind) string { return kinds[name].restartCommand }
 
 // Kinds lists the kinds of workloads in alphabetical order.
 func Kinds() []v1alpha1.WorkloadKind { return slices.Sorted(maps.Keys(kinds)) }
@@ -104,6 +114,9 @@ func KindNamed(word string) (v1alpha1.WorkloadKind, bool) {
 
 // builtIn lists the kinds that every cluster serves.
 var builtIn = []v1alpha1.WorkloadKind{v1alpha1.DaemonSet, v1alpha1.Deployment, v1alpha1.StatefulSet}
+
+// BuiltIn reports whether every cluster serves a kind. A policy selects any other kind only if discovery.kinds names it.
+func BuiltIn(name v1alpha1.WorkloadKind) bool { return slices.Contains(builtIn, name) }
 
 // Objects returns an empty object of each built-in kind, for watches and caches.
 func Objects() []client.Object {

@@ -11,7 +11,20 @@ import (
 
 // References are the sources that the Pod template consumes, and those that the workload declares.
 func (w *Workload) References() []deps.Reference {
-	return deps.With(deps.Extract(w.PodSpecs()...), deps.Declared, deps.Declarations(w.object.GetAnnotations())...)
+	return deps.With(slices.Clone(w.template.references), deps.Declared, deps.Declarations(w.object.GetAnnotations())...)
+}
+
+// Classes are the SecretProviderClasses that the Pod template mounts, sorted by name.
+func (w *Workload) Classes() []deps.Reference { return slices.Clone(w.template.classes) }
+
+// Terms are the values by which a Store finds the workload: one for each source that it consumes or lists.
+func (w *Workload) Terms() []string {
+	terms := w.listed()
+	for _, reference := range w.References() {
+		terms = append(terms, reference.String())
+	}
+	slices.Sort(terms)
+	return slices.Compact(terms)
 }
 
 // Reference is the use that the workload makes of a source. If it consumes no such source, only another tool's annotation can name it.
@@ -19,12 +32,12 @@ func (w *Workload) Reference(source deps.Source) deps.Reference {
 	return deps.Find(w.References(), source)
 }
 
-// anyName stands for the patterns of a workload in the ReferenceIndex. No source has this name.
+// anyName stands for the patterns of a workload among its Terms. No source has this name.
 const anyName = "*"
 
 func listedValue(source deps.Source) string { return "listed/" + source.String() }
 
-// listed returns the values of the ReferenceIndex for the sources that the annotations of other tools list.
+// listed returns the Terms for the sources that the annotations of other tools list.
 func (w *Workload) listed() (values []string) {
 	for _, tool := range []v1alpha1.Tool{v1alpha1.Reloader, v1alpha1.Wave} {
 		spelled, open := foreign.TriggersOf(tool, w.Described().Annotated()).Listed()
@@ -43,9 +56,6 @@ func (w *Workload) Lists() bool { return len(w.listed()) > 0 }
 
 // Listers returns the workloads whose annotations for other tools may name a source, from the cache. The policies say whether that counts.
 func (c *Client) Listers(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
-	if c.Unindexed {
-		return c.Consumers(ctx, namespace, deps.Source{Name: anyName})
-	}
 	spelling, err := c.spelling(ctx, namespace, source)
 	if err != nil {
 		return nil, err
@@ -61,7 +71,7 @@ func (c *Client) Spelled(ctx context.Context, namespace string, source deps.Sour
 }
 
 func (c *Client) spelling(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
-	return c.indexedBy(ctx, namespace, listedValue(source))
+	return c.find(ctx, namespace, listedValue(source))
 }
 
 // Union appends the workloads of the second list that the first one lacks.

@@ -47,8 +47,8 @@ func (c *Client) StandIn(ctx context.Context, w *Workload) (*Workload, error) {
 
 // Lender names the workload whose template this one runs. It reports false if there is none.
 func (w *Workload) Lender() (Key, bool) {
-	if found, is := w.object.(*Rollout); is {
-		return Key{Namespace: w.Key.Namespace, Kind: v1alpha1.Deployment, Name: found.Lender()}, found.Lender() != ""
+	if w.workloadRef != "" {
+		return Key{Namespace: w.Key.Namespace, Kind: v1alpha1.Deployment, Name: w.workloadRef}, true
 	}
 	target, copied := strings.CutSuffix(w.Key.Name, primarySuffix)
 	return Key{Namespace: w.Key.Namespace, Kind: w.Key.Kind, Name: target}, copied && w.ofFlagger()

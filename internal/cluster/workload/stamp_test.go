@@ -56,16 +56,7 @@ func TestAWorkloadFromALaggingCacheIsStampedIfNoJudgedFieldDiffers(t *testing.T)
 			if err := live.Get(t.Context(), client.ObjectKeyFromObject(object), stored); err != nil {
 				t.Fatal(err)
 			}
-			shown, err := workload.Slim(stored.DeepCopy())
-			if err != nil {
-				t.Fatal(err)
-			}
-			cache := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(shown.(client.Object)).Build()
-			c := &workload.Client{Cache: cache, Live: live, Writer: live}
-			judged, err := c.Cached(t.Context(), workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"})
-			if err != nil || judged == nil {
-				t.Fatal(err)
-			}
+			c, judged := &workload.Client{Live: live, Writer: live}, cached(t, stored.DeepCopy())
 
 			tc.change(stored)
 			status := stored.Status

@@ -36,28 +36,40 @@ func (k Key) objectKey() types.NamespacedName {
 	return types.NamespacedName{Namespace: k.Namespace, Name: k.Name}
 }
 
-// Workload is one Deployment, StatefulSet, DaemonSet or Argo Rollout. It is read-only: it may share memory with a cache.
+// Workload is what KICK reads of one Deployment, StatefulSet, DaemonSet or Argo Rollout. It is read-only: a cache may share it.
 type Workload struct {
-	Key    Key
-	object client.Object
-	kind   *kind
-	// cached is true for a workload from the cache. Such a workload is slimmed and may be outdated.
+	Key      Key
+	kind     *kind
+	object   client.Object
+	selector *metav1.LabelSelector
+	template PodTemplate
+	state    rollout.State
+	// observed is the generation that the controller of the workload has seen.
+	observed int64
+	// stamp is the value of the kind's restart field.
+	stamp string
+	// updateRevision names the current revision of a StatefulSet.
+	updateRevision string
+	// workloadRef names the Deployment whose template an Argo Rollout runs.
+	workloadRef string
+	// updated is true if a Deployment counts Pods of its current template.
+	updated bool
+	// stampHeld is true if a writer other than KICK has set the stamp, or has it in a manifest.
+	stampHeld bool
+	// cached is true for a workload that Slim has made. It may be outdated.
 	cached bool
 }
 
-// Of wraps an object. It reports false for an object of another kind.
-func Of(object client.Object) (*Workload, bool) {
-	for name, kind := range kinds {
-		if kind.is(object) {
-			key := Key{Namespace: object.GetNamespace(), Kind: name, Name: object.GetName()}
-			return &Workload{Key: key, object: object, kind: kind}, true
-		}
-	}
-	return nil, false
-}
-
-// Object is the wrapped object.
+// Object is the object from which the workload was read. For a cached workload it has only the metadata, without managedFields.
 func (w *Workload) Object() client.Object { return w.object }
+
+// Blank returns an object with only the name of the workload, to receive the answer to a patch.
+func (w *Workload) Blank() client.Object {
+	object := w.kind.object()
+	object.SetNamespace(w.Key.Namespace)
+	object.SetName(w.Key.Name)
+	return object
+}
 
 // UID of the workload.
 func (w *Workload) UID() types.UID { return w.object.GetUID() }
@@ -80,18 +92,10 @@ func (w *Workload) Candidate() selection.Candidate {
 func (w *Workload) Canary() bool { return w.Labels()[v1alpha1.CanaryLabel] == "true" }
 
 // PodLabels are the labels of the Pod template.
-func (w *Workload) PodLabels() labels.Set { return w.template().Labels }
+func (w *Workload) PodLabels() labels.Set { return w.template.labels }
 
-// PodSpec returns the spec of the Pod template.
-func (w *Workload) PodSpec() *corev1.PodSpec { return &w.template().Spec }
-
-// PodSpecs returns the spec of each template from which a restart would create Pods.
-func (w *Workload) PodSpecs() []*corev1.PodSpec {
-	if found, is := w.object.(*Rollout); is {
-		return found.PodSpecs()
-	}
-	return []*corev1.PodSpec{w.PodSpec()}
-}
+// PodSpec returns the spec of the Pod template. It is nil for a cached workload.
+func (w *Workload) PodSpec() *corev1.PodSpec { return w.template.spec }
 
 // Writes lists the last write of each field manager other than KICK. It is empty for a cached workload.
 func (w *Workload) Writes() []rollout.Write {
@@ -109,24 +113,19 @@ func (w *Workload) Writes() []rollout.Write {
 }
 
 // Stamp is the restartedAt annotation on the Pod template or the restartAt of a Rollout, empty if there is none.
-func (w *Workload) Stamp() string {
-	if found, is := w.object.(*Rollout); is {
-		return found.Stamp()
-	}
-	return w.template().Annotations[v1alpha1.RestartedAtAnnotation]
-}
+func (w *Workload) Stamp() string { return w.stamp }
 
-// TemplateAnnotations are the annotations of the Pod template. A workload from the cache has only the stamp.
-func (w *Workload) TemplateAnnotations() map[string]string { return w.template().Annotations }
+// TemplateAnnotations are the annotations of the Pod template. A cached workload has only the stamp and those that name sources.
+func (w *Workload) TemplateAnnotations() map[string]string { return w.template.annotations }
 
 // Rollout is the state of the present rollout.
-func (w *Workload) Rollout() rollout.State { return w.kind.state(w.object) }
+func (w *Workload) Rollout() rollout.State { return w.state }
 
 // Unseen reports whether the controller of the workload has yet to see its present spec.
-func (w *Workload) Unseen() bool { return w.kind.observed(w.object) < w.Generation() }
+func (w *Workload) Unseen() bool { return w.observed < w.Generation() }
 
 // Template identifies the current Pod template of this workload.
-func (w *Workload) Template() string { return string(w.UID()) + "/" + rollout.Digest(w.template()) }
+func (w *Workload) Template() string { return string(w.UID()) + "/" + w.template.digest }
 
 // TargetRef is the reference that a KickRequest holds to the workload.
 func (w *Workload) TargetRef() v1alpha1.TargetRef {
@@ -137,5 +136,3 @@ func (w *Workload) TargetRef() v1alpha1.TargetRef {
 func (w *Workload) OwnerReference() metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: w.Key.Kind.GroupVersion().String(), Kind: string(w.Key.Kind), Name: w.Key.Name, UID: w.UID()}
 }
-
-func (w *Workload) template() *corev1.PodTemplateSpec { return w.kind.template(w.object) }

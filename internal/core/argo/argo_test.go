@@ -123,11 +123,11 @@ func TestTheStampIsTheSecondAfterTheChange(t *testing.T) {
 func TestEvictedPodsReturnFromTheirReplicaSets(t *testing.T) {
 	r := rolloutOf(t, `{"spec":{"workloadRef":{"kind":"Deployment","name":"model"}},"status":{"currentPodHash":"c"}}`, 3, 1, 0)
 	var got string
-	for _, spec := range r.PodSpecs() {
-		got += spec.Hostname
+	for _, set := range r.Running() {
+		got += set.Spec.Template.Spec.Hostname
 	}
-	if got != "ab" || r.Template().Spec.Hostname != "c" || r.Lender() != "model" {
-		t.Errorf("Pods return from %q, the template is %q, the lender %q", got, r.Template().Spec.Hostname, r.Lender())
+	if got != "ab" || r.Referenced().Spec.Template.Spec.Hostname != "c" || r.Lender() != "model" {
+		t.Errorf("Pods return from %q, the template is %q, the lender %q", got, r.Referenced().Spec.Template.Spec.Hostname, r.Lender())
 	}
 	if got := metav1.FormatLabelSelector(r.Selector()); got != "app=web,"+argo.HashLabel {
 		t.Errorf("the selector is %s", got)

@@ -127,7 +127,7 @@ func (r *Rollout) serving() (groups []group) {
 		hashes = []string{r.Status.StableRS}
 	}
 	for _, hash := range hashes {
-		if set := r.set(hash); set != nil && len(r.PodSpecs()) > 1 {
+		if set := r.set(hash); set != nil && len(r.Running()) > 1 {
 			groups = append(groups, group{"the serving ReplicaSet " + set.Name, wanted(set)})
 		}
 	}

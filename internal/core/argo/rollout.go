@@ -122,25 +122,22 @@ func (r *Rollout) Lender() string {
 	return r.Spec.WorkloadRef.Name
 }
 
-// Template is the newest Pod template. A template that is only referred to comes from the ReplicaSet that was made of it.
-func (r *Rollout) Template() *corev1.PodTemplateSpec {
-	if current := r.set(r.Status.CurrentPodHash); r.Spec.WorkloadRef.Name != "" && current != nil {
-		return &current.Spec.Template
+// Referenced returns the ReplicaSet that was made of the newest template, if the Rollout only refers to that template. It is nil otherwise.
+func (r *Rollout) Referenced() *appsv1.ReplicaSet {
+	if r.Spec.WorkloadRef.Name == "" {
+		return nil
 	}
-	return &r.Spec.Template.PodTemplateSpec
+	return r.set(r.Status.CurrentPodHash)
 }
 
-// PodSpecs returns the specs from which evicted Pods would return. Several revisions can run side by side for days.
-func (r *Rollout) PodSpecs() (specs []*corev1.PodSpec) {
+// Running returns the ReplicaSets from which evicted Pods would return. Several revisions can run side by side for days.
+func (r *Rollout) Running() (sets []*appsv1.ReplicaSet) {
 	for i := range r.ReplicaSets {
 		if set := &r.ReplicaSets[i]; wanted(set) > 0 || set.Status.Replicas > 0 {
-			specs = append(specs, &set.Spec.Template.Spec)
+			sets = append(sets, set)
 		}
 	}
-	if specs == nil {
-		return []*corev1.PodSpec{&r.Template().Spec}
-	}
-	return specs
+	return sets
 }
 
 // Selector selects at least the ReplicaSets and Pods of the Rollout. A Rollout that refers to its template may have no selector of its

@@ -78,12 +78,10 @@ func classOf(volume *corev1.Volume) string {
 }
 
 // Classes returns the classes that containers mount, sorted by name.
-func Classes(specs ...*corev1.PodSpec) (classes []deps.Reference) {
-	for _, spec := range specs {
-		for i := range spec.Volumes {
-			if class := classOf(&spec.Volumes[i]); class != "" {
-				classes = withReaders(classes, Source(class), mounting(spec, spec.Volumes[i].Name))
-			}
+func Classes(spec *corev1.PodSpec) (classes []deps.Reference) {
+	for i := range spec.Volumes {
+		if class := classOf(&spec.Volumes[i]); class != "" {
+			classes = withReaders(classes, Source(class), mounting(spec, spec.Volumes[i].Name))
 		}
 	}
 	return classes

@@ -38,11 +38,7 @@ func With(references []Reference, origin Origin, sources ...Source) []Reference 
 	if len(sources) == 0 {
 		return references
 	}
-	all, reader := collector{}, Reader{Channel: Unspecified}
-	for _, reference := range references {
-		reference.Readers = slices.Clone(reference.Readers)
-		all[reference.Source] = &reference
-	}
+	all, reader := collect(references), Reader{Channel: Unspecified}
 	for _, source := range sources {
 		if origin == Declared || all[source] == nil {
 			all.add(source, reader, true).Origin = origin

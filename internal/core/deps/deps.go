@@ -72,12 +72,30 @@ func Find(references []Reference, source Source) Reference {
 // Extract returns the sources that a Pod, or a Pod template, consumes through env, envFrom, secret, configMap and projected
 // volumes, in containers, init containers and sidecars, sorted by source. Image pull secrets, service account
 // tokens and credentials of volume drivers are not read by containers and do not count.
-func Extract(specs ...*corev1.PodSpec) []Reference {
+func Extract(spec *corev1.PodSpec) []Reference {
 	found := collector{}
-	for _, spec := range specs {
-		walk(spec, func() collector { return found })
-	}
+	walk(spec, func() collector { return found })
 	return found.references()
+}
+
+// Merge combines the references to each source, and sorts them by source. The result shares no memory with them.
+func Merge(references []Reference) []Reference { return collect(references).references() }
+
+func collect(references []Reference) collector {
+	all := collector{}
+	for _, reference := range references {
+		merged := all[reference.Source]
+		if merged == nil {
+			merged = &Reference{Source: reference.Source, Origin: reference.Origin}
+			all[reference.Source] = merged
+		}
+		merged.Readers = append(merged.Readers, reference.Readers...)
+		merged.Whole = merged.Whole || reference.Whole
+		merged.Keys = append(merged.Keys, reference.Keys...)
+		merged.Required = merged.Required || reference.Required
+		merged.RequiredKeys = append(merged.RequiredKeys, reference.RequiredKeys...)
+	}
+	return all
 }
 
 // Fetches is Extract without merging. It has one reference for each time that the kubelet fetches a source: for the environment of a

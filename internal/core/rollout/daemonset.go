@@ -46,32 +46,14 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	return state
 }
 
-// ReduceDaemonSet drops the fields that this package does not read, except for the selector and the Pod template.
-func ReduceDaemonSet(set *appsv1.DaemonSet) {
-	spec, status := &set.Spec, &set.Status
-	set.Spec = appsv1.DaemonSetSpec{
-		UpdateStrategy: spec.UpdateStrategy, Selector: spec.Selector, Template: spec.Template,
-	}
-	set.Status = appsv1.DaemonSetStatus{
-		ObservedGeneration: status.ObservedGeneration, DesiredNumberScheduled: status.DesiredNumberScheduled,
-		UpdatedNumberScheduled: status.UpdatedNumberScheduled, NumberAvailable: status.NumberAvailable,
-		NumberMisscheduled: status.NumberMisscheduled,
-	}
-	if rolling := set.Spec.UpdateStrategy.RollingUpdate; rolling != nil && ptr.Deref(rolling.MaxUnavailable, onePod) == onePod {
-		set.Spec.UpdateStrategy.RollingUpdate = nil // Most DaemonSets have the default, which needs no memory.
-	}
-}
-
 // DaemonSetRevision finds the current revision of a DaemonSet: the newest, since the controller renumbers an older one
-// that it goes back to.
-func DaemonSetRevision(set *appsv1.DaemonSet, revisions []appsv1.ControllerRevision) (Revision, bool) {
-	if set.Status.ObservedGeneration < set.Generation {
-		return Revision{}, false
-	}
+// that it goes back to. The controller must have seen the spec.
+func DaemonSetRevision(set metav1.Object, revisions []appsv1.ControllerRevision) (Revision, bool) {
 	var newest *appsv1.ControllerRevision
 	for i := range revisions {
 		revision := &revisions[i]
-		if metav1.IsControlledBy(revision, set) && (newest == nil || revision.Revision > newest.Revision) {
+		newer := newest == nil || revision.Revision > newest.Revision
+		if newer && metav1.IsControlledBy(revision, set) {
 			newest = revision
 		}
 	}

@@ -90,44 +90,11 @@ func (s *State) failed(conditions []appsv1.DeploymentCondition) {
 	}
 }
 
-// ReduceDeployment drops the fields that this package does not read, except for the selector and the Pod template.
-func ReduceDeployment(deployment *appsv1.Deployment) {
-	spec, status := &deployment.Spec, &deployment.Status
-	deployment.Spec = appsv1.DeploymentSpec{
-		Replicas: spec.Replicas, Paused: spec.Paused, Selector: spec.Selector, Template: spec.Template,
-		RevisionHistoryLimit: spec.RevisionHistoryLimit, Strategy: spec.Strategy,
-	}
-	strategy := &deployment.Spec.Strategy
-	if desired := replicas(deployment.Spec.Replicas); strategy.RollingUpdate != nil &&
-		deploymentKeeps(strategy, desired) == deploymentKeeps(&appsv1.DeploymentStrategy{}, desired) {
-		strategy.RollingUpdate = nil // Most Deployments have the default, which needs no memory.
-	}
-	var progress []appsv1.DeploymentCondition
-	for i := range status.Conditions {
-		if condition := &status.Conditions[i]; condition.Type == appsv1.DeploymentProgressing {
-			progress = []appsv1.DeploymentCondition{{
-				Type: condition.Type, Status: condition.Status, Reason: condition.Reason, LastUpdateTime: condition.LastUpdateTime,
-			}}
-			if condition.Reason == progressDeadlineExceeded {
-				progress[0].Message = condition.Message
-			}
-			break
-		}
-	}
-	deployment.Status = appsv1.DeploymentStatus{
-		ObservedGeneration: status.ObservedGeneration, Replicas: status.Replicas, UpdatedReplicas: status.UpdatedReplicas,
-		AvailableReplicas: status.AvailableReplicas, TerminatingReplicas: status.TerminatingReplicas, Conditions: progress,
-	}
-}
-
 // DeploymentRevision finds the ReplicaSet with the Deployment's template, as the controller does. The revision number can mislead:
 // a controller that also has to scale notes the new generation while number and conditions still belong to the former template.
-// There is no revision until the controller has seen the spec and created the ReplicaSet.
-func DeploymentRevision(deployment *appsv1.Deployment, replicaSets []appsv1.ReplicaSet) (Revision, bool) {
-	if deployment.Status.ObservedGeneration < deployment.Generation {
-		return Revision{}, false
-	}
-	template, number := Digest(&deployment.Spec.Template), deployment.Annotations[revisionAnnotation]
+// digest is the Digest of the template, and updated is true if the status counts Pods of it. The controller must have seen the spec.
+func DeploymentRevision(deployment metav1.Object, digest string, updated bool, replicaSets []appsv1.ReplicaSet) (Revision, bool) {
+	number := deployment.GetAnnotations()[revisionAnnotation]
 	var same, numbered *appsv1.ReplicaSet
 	for i := range replicaSets {
 		set := &replicaSets[i]
@@ -137,11 +104,12 @@ func DeploymentRevision(deployment *appsv1.Deployment, replicaSets []appsv1.Repl
 		if set.Annotations[revisionAnnotation] == number {
 			numbered = set
 		}
-		if Digest(&set.Spec.Template) == template && (same == nil || set == numbered) {
+		preferred := same == nil || set == numbered
+		if preferred && Digest(&set.Spec.Template) == digest {
 			same = set
 		}
 	}
-	if same == nil && deployment.Status.UpdatedReplicas > 0 {
+	if same == nil && updated {
 		same = numbered // The controller has found it. To KICK the templates differ where one says 1024 and the other 1Ki.
 	}
 	if same == nil {

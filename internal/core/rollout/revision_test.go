@@ -61,21 +61,12 @@ func TestDeploymentRevisionIsTheOwnedReplicaSetOfTheSameTemplate(t *testing.T) {
 			has("app:new", "2")(d)
 			d.Status.UpdatedReplicas = 0
 		}, ""},
-		"a spec that the controller has not seen": {func(d *appsv1.Deployment) {
-			has("app:2", "2")(d)
-			d.Generation = 3
-		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := deployment(tc.change)
-			got, found := rollout.DeploymentRevision(d, sets)
+			got, found := rollout.DeploymentRevision(d, rollout.Digest(&d.Spec.Template), d.Status.UpdatedReplicas > 0, sets)
 			if got.Name != tc.want || found != (tc.want != "") || found && !got.CreatedAt.Equal(created) {
 				t.Errorf("revision %+v (found %v), want %q", got, found, tc.want)
-			}
-			d.Spec.Template = corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{ResourceVersion: rollout.Digest(&d.Spec.Template)}}
-			rollout.ReduceDeployment(d)
-			if reduced, _ := rollout.DeploymentRevision(d, sets); reduced != got {
-				t.Errorf("of the reduced one %+v, want %+v", reduced, got)
 			}
 		})
 	}
@@ -127,9 +118,7 @@ func TestControllerRevisionOfTheSets(t *testing.T) {
 		revision("db-1", 1, set), revision("db-2", 2, set),
 		revision("log-1", 3, daemons), revision("log-2", 2, daemons),
 	}
-	rollout.ReduceStatefulSet(set)
-	rollout.ReduceDaemonSet(daemons)
-	if got, found := rollout.StatefulSetRevision(set, revisions); !found || got.Name != "db-2" {
+	if got, found := rollout.StatefulSetRevision(set, set.Status.UpdateRevision, revisions); !found || got.Name != "db-2" {
 		t.Errorf("StatefulSet: %+v (found %v), want the update revision db-2", got, found)
 	}
 	if got, found := rollout.DaemonSetRevision(daemons, revisions); !found || got.Name != "log-1" {

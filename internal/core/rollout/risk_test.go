@@ -31,7 +31,6 @@ func TestHowManyReadyPodsARolloutLeavesAlone(t *testing.T) {
 	pods := func(text string) *intstr.IntOrString { return new(intstr.Parse(text)) }
 	ofDeployment := func(replicas int32, strategy appsv1.DeploymentStrategy) int32 {
 		d := &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Replicas: &replicas, Strategy: strategy}}
-		rollout.ReduceDeployment(d)
 		return rollout.OfDeployment(d).Keeps
 	}
 	rolling := func(surge, unavailable string) appsv1.DeploymentStrategy {
@@ -40,7 +39,6 @@ func TestHowManyReadyPodsARolloutLeavesAlone(t *testing.T) {
 	ofDaemonSet := func(unavailable string) int32 {
 		set := &appsv1.DaemonSet{Status: appsv1.DaemonSetStatus{DesiredNumberScheduled: 3}}
 		set.Spec.UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateDaemonSet{MaxUnavailable: pods(unavailable)}
-		rollout.ReduceDaemonSet(set)
 		return rollout.OfDaemonSet(set).Keeps
 	}
 	for name, tc := range map[string]struct{ got, want int32 }{

@@ -131,11 +131,6 @@ func TestOfDeployment(t *testing.T) {
 			if diff := cmp.Diff(tc.want, rollout.OfDeployment(deployment(tc.change)), besideRisk); diff != "" {
 				t.Errorf("state (-want +got):\n%s", diff)
 			}
-			reduced := deployment(tc.change)
-			rollout.ReduceDeployment(reduced)
-			if diff := cmp.Diff(tc.want, rollout.OfDeployment(reduced), besideRisk); diff != "" {
-				t.Errorf("state of the reduced one (-want +got):\n%s", diff)
-			}
 		})
 	}
 }
@@ -263,11 +258,6 @@ func TestOfStatefulSet(t *testing.T) {
 			if diff := cmp.Diff(tc.want, rollout.OfStatefulSet(statefulSet(tc.change)), besideRisk); diff != "" {
 				t.Errorf("state (-want +got):\n%s", diff)
 			}
-			reduced := statefulSet(tc.change)
-			rollout.ReduceStatefulSet(reduced)
-			if diff := cmp.Diff(tc.want, rollout.OfStatefulSet(reduced), besideRisk); diff != "" {
-				t.Errorf("state of the reduced one (-want +got):\n%s", diff)
-			}
 		})
 	}
 }
@@ -327,54 +317,8 @@ func TestOfDaemonSet(t *testing.T) {
 			if diff := cmp.Diff(tc.want, rollout.OfDaemonSet(daemonSet(tc.change)), besideRisk); diff != "" {
 				t.Errorf("state (-want +got):\n%s", diff)
 			}
-			reduced := daemonSet(tc.change)
-			rollout.ReduceDaemonSet(reduced)
-			if diff := cmp.Diff(tc.want, rollout.OfDaemonSet(reduced), besideRisk); diff != "" {
-				t.Errorf("state of the reduced one (-want +got):\n%s", diff)
-			}
 		})
 	}
 }
 
 var created = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
-
-func TestAReducedWorkloadKeepsItsSelectorAndTemplateAndNoDetails(t *testing.T) {
-	selector := &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
-	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"a": "b"}}}
-	d := deployment(func(d *appsv1.Deployment) {
-		d.Spec.Selector, d.Spec.Template, d.Spec.Strategy.Type = selector, template, appsv1.RollingUpdateDeploymentStrategyType
-		d.Spec.ProgressDeadlineSeconds, d.Spec.RevisionHistoryLimit = new(int32(600)), new(int32(10))
-		d.Status.Conditions = []appsv1.DeploymentCondition{
-			{Type: appsv1.DeploymentAvailable, Message: "long"},
-			{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "r", Message: "long",
-				LastUpdateTime: metav1.NewTime(noon)},
-		}
-	})
-	want := deployment(func(d *appsv1.Deployment) {
-		d.Spec.Selector, d.Spec.Template, d.Status.ReadyReplicas = selector, template, 0
-		d.Spec.RevisionHistoryLimit, d.Spec.Strategy.Type = new(int32(10)), appsv1.RollingUpdateDeploymentStrategyType
-		d.Status.Conditions = []appsv1.DeploymentCondition{
-			{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "r", LastUpdateTime: metav1.NewTime(noon)},
-		}
-	})
-	if rollout.ReduceDeployment(d); !cmp.Equal(want, d) {
-		t.Errorf("Deployment (-want +got):\n%s", cmp.Diff(want, d))
-	}
-	set := statefulSet(func(s *appsv1.StatefulSet) {
-		s.Spec.Selector, s.Spec.Template, s.Spec.ServiceName = selector, template, "db"
-		s.Spec.VolumeClaimTemplates = []corev1.PersistentVolumeClaim{{}}
-		s.Status.Conditions = []appsv1.StatefulSetCondition{{Message: "long"}}
-	})
-	wantSet := statefulSet(func(s *appsv1.StatefulSet) { s.Spec.Selector, s.Spec.Template = selector, template })
-	if rollout.ReduceStatefulSet(set); !cmp.Equal(wantSet, set) {
-		t.Errorf("StatefulSet (-want +got):\n%s", cmp.Diff(wantSet, set))
-	}
-	daemons := daemonSet(func(s *appsv1.DaemonSet) {
-		s.Spec.Selector, s.Spec.Template, s.Spec.UpdateStrategy.RollingUpdate = selector, template, &appsv1.RollingUpdateDaemonSet{}
-		s.Status.Conditions = []appsv1.DaemonSetCondition{{Message: "long"}}
-	})
-	wantDaemons := daemonSet(func(s *appsv1.DaemonSet) { s.Spec.Selector, s.Spec.Template = selector, template })
-	if rollout.ReduceDaemonSet(daemons); !cmp.Equal(wantDaemons, daemons) {
-		t.Errorf("DaemonSet (-want +got):\n%s", cmp.Diff(wantDaemons, daemons))
-	}
-}

@@ -65,27 +65,11 @@ func partition(set *appsv1.StatefulSet) int32 {
 	return *rolling.Partition
 }
 
-// ReduceStatefulSet drops the fields that this package does not read, except for the selector and the Pod template.
-func ReduceStatefulSet(set *appsv1.StatefulSet) {
-	spec, status := &set.Spec, &set.Status
-	set.Spec = appsv1.StatefulSetSpec{
-		Replicas: spec.Replicas, PodManagementPolicy: spec.PodManagementPolicy, UpdateStrategy: spec.UpdateStrategy,
-		Selector: spec.Selector, Template: spec.Template,
-	}
-	set.Status = appsv1.StatefulSetStatus{
-		ObservedGeneration: status.ObservedGeneration, Replicas: status.Replicas, ReadyReplicas: status.ReadyReplicas,
-		UpdatedReplicas: status.UpdatedReplicas, CurrentRevision: status.CurrentRevision, UpdateRevision: status.UpdateRevision,
-	}
-}
-
-// StatefulSetRevision finds the revision a StatefulSet is updating its Pods to.
-func StatefulSetRevision(set *appsv1.StatefulSet, revisions []appsv1.ControllerRevision) (Revision, bool) {
-	if set.Status.ObservedGeneration < set.Generation {
-		return Revision{}, false
-	}
+// StatefulSetRevision finds the revision a StatefulSet is updating its Pods to. The controller must have seen the spec.
+func StatefulSetRevision(set metav1.Object, updateRevision string, revisions []appsv1.ControllerRevision) (Revision, bool) {
 	for i := range revisions {
 		revision := &revisions[i]
-		if metav1.IsControlledBy(revision, set) && revision.Name == set.Status.UpdateRevision {
+		if metav1.IsControlledBy(revision, set) && revision.Name == updateRevision {
 			return Revision{Name: revision.Name, CreatedAt: revision.CreationTimestamp.Time}, true
 		}
 	}

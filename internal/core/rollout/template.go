@@ -1,24 +1,16 @@
 package rollout
 
 import (
-	"fmt"
 	"hash/fnv"
 	"maps"
-	"strings"
+	"strconv"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 )
 
-// digested begins the digest of a Pod template.
-const digested = "template/"
-
-// Digest identifies a Pod template. Like the Deployment controller, it ignores the label pod-template-hash. A slimmed template keeps
-// its digest in its otherwise unused resourceVersion.
+// Digest identifies a Pod template. Like the Deployment controller, it ignores the label pod-template-hash.
 func Digest(template *corev1.PodTemplateSpec) string {
-	if strings.HasPrefix(template.ResourceVersion, digested) {
-		return template.ResourceVersion
-	}
 	plain := *template
 	if _, labelled := plain.Labels[appsv1.DefaultDeploymentUniqueLabelKey]; labelled {
 		plain.Labels = maps.Clone(plain.Labels)
@@ -27,5 +19,5 @@ func Digest(template *corev1.PodTemplateSpec) string {
 	hash := fnv.New64a()
 	encoded, _ := plain.Marshal() // The same for equal templates, and never an error.
 	_, _ = hash.Write(encoded)
-	return fmt.Sprintf("%s%x", digested, hash.Sum64())
+	return strconv.FormatUint(hash.Sum64(), 16)
 }

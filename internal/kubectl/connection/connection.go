@@ -79,7 +79,7 @@ func (c *Cluster) In(everywhere bool) client.InNamespace {
 
 // Workloads reads workloads from the API server.
 func (c *Cluster) Workloads() *workload.Client {
-	return &workload.Client{Cache: c.Client, Live: c.Client, Unindexed: true}
+	return &workload.Client{Live: c.Client, Unindexed: true}
 }
 
 // Workload reads a workload that has to exist.

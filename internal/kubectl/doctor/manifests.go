@@ -17,7 +17,7 @@ import (
 
 // checkManifests warns of managed workloads whose manifests work against the stamp. It has one finding for each cause.
 func checkManifests(ctx context.Context, e *examination) {
-	all, err := (&workload.Client{Cache: e.Client, Live: e.Client}).InNamespace(ctx, metav1.NamespaceAll)
+	all, err := (&workload.Client{Live: e.Client}).InNamespace(ctx, metav1.NamespaceAll)
 	if err != nil {
 		e.failed(err, "the workloads of all namespaces")
 		return

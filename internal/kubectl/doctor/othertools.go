@@ -20,7 +20,7 @@ import (
 
 // checkOtherTools says when Reloader or Wave runs beside KICK, and which workloads each change then restarts twice.
 func checkOtherTools(ctx context.Context, e *examination) {
-	all, err := (&workload.Client{Cache: e.Client, Live: e.Client}).InNamespace(ctx, metav1.NamespaceAll)
+	all, err := (&workload.Client{Live: e.Client}).InNamespace(ctx, metav1.NamespaceAll)
 	if err != nil {
 		return // The check of the manifests has reported it.
 	}

@@ -26,7 +26,7 @@ func refresh(ctx context.Context, g *facts.Gathering) error {
 
 // noteMounts says for each class of the Secrets Store CSI driver what the statuses of the Pods show.
 func noteMounts(target *workload.Workload, gathered *assess.Facts, states map[deps.Source]explain.SourceState) {
-	for _, class := range csi.Classes(target.PodSpecs()...) {
+	for _, class := range target.Classes() {
 		if !slices.ContainsFunc(gathered.Mounts, func(mount csi.Finding) bool { return mount.Class.Source == class.Source }) {
 			gathered.References = append(slices.Clip(gathered.References), class)
 			states[class.Source] = explain.SourceState{

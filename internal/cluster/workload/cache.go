@@ -1,0 +1,148 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	toolscache "k8s.io/client-go/tools/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/intern"
+)
+
+// entry is what an informer holds in place of a workload's object. The metadata makes it an object for event handlers.
+type entry struct {
+	metav1.PartialObjectMetadata
+	workload Workload
+}
+
+// Slim is a cache transform that replaces an object by its Workload, which is much smaller. Of returns that Workload. Cache reads such
+// informers, because the client of controller-runtime expects the original type.
+func Slim(object any) (any, error) {
+	whole, ok := object.(client.Object)
+	if !ok {
+		return object, nil
+	}
+	w, ok := Of(whole)
+	if !ok || w.cached { // An informer may transform an object twice.
+		return object, nil
+	}
+	slim := &entry{workload: *w}
+	slim.APIVersion, slim.Kind = intern.String(w.Key.Kind.GroupVersion().String()), string(w.Key.Kind)
+	slim.ObjectMeta = slimMetadata(whole)
+	w = &slim.workload
+	w.Key.Namespace, w.object, w.template, w.cached = slim.Namespace, &slim.PartialObjectMetadata, w.template.slim(), true
+	if w.selector != nil {
+		w.selector.MatchLabels = intern.Map(w.selector.MatchLabels)
+	}
+	return slim, nil
+}
+
+// slimMetadata returns the metadata that KICK reads. Workloads share equal values.
+func slimMetadata(object metav1.Object) metav1.ObjectMeta {
+	annotations := object.GetAnnotations()
+	if annotations[corev1.LastAppliedConfigAnnotation] != "" { // A shared map lacks this key, so it is never modified here.
+		delete(annotations, corev1.LastAppliedConfigAnnotation)
+	}
+	return metav1.ObjectMeta{
+		Namespace: intern.String(object.GetNamespace()), Name: object.GetName(), UID: object.GetUID(),
+		ResourceVersion: object.GetResourceVersion(), Generation: object.GetGeneration(),
+		CreationTimestamp: object.GetCreationTimestamp(), DeletionTimestamp: object.GetDeletionTimestamp(),
+		Labels: intern.Map(object.GetLabels()), Annotations: intern.Map(annotations), OwnerReferences: object.GetOwnerReferences(),
+	}
+}
+
+// termIndex finds workloads by "namespace/term".
+const termIndex = "terms"
+
+// Cache is the Store of the manager. It reads informers whose transform is Slim, all of which have to exist before the first read.
+type Cache struct {
+	// informers has one informer of each kind for each watched namespace.
+	informers []informer
+}
+
+type informer struct {
+	toolscache.SharedIndexInformer
+	kind v1alpha1.WorkloadKind
+}
+
+// NewInformer is the type of the option by which controller-runtime creates informers.
+type NewInformer = func(toolscache.ListerWatcher, runtime.Object, time.Duration, toolscache.Indexers) toolscache.SharedIndexInformer
+
+// Serving creates the informers of workloads, and leaves other kinds to next.
+func (c *Cache) Serving(next NewInformer) NewInformer {
+	return func(lists toolscache.ListerWatcher, example runtime.Object, resync time.Duration, indexers toolscache.Indexers,
+	) toolscache.SharedIndexInformer {
+		w, ok := Of(example.(client.Object))
+		if !ok {
+			return next(lists, example, resync, indexers)
+		}
+		created := toolscache.NewSharedIndexInformer(lists, example, resync,
+			toolscache.Indexers{toolscache.NamespaceIndex: toolscache.MetaNamespaceIndexFunc, termIndex: indexedTerms})
+		c.informers = append(c.informers, informer{SharedIndexInformer: created, kind: w.Key.Kind})
+		return created
+	}
+}
+
+func indexedTerms(object any) ([]string, error) {
+	w := &object.(*entry).workload
+	terms := w.Terms()
+	for i := range terms {
+		terms[i] = w.Key.Namespace + "/" + terms[i]
+	}
+	return terms, nil
+}
+
+// Get implements Store.
+func (c *Cache) Get(ctx context.Context, key Key) (*Workload, error) {
+	for _, informer := range c.informers {
+		if informer.kind != key.Kind {
+			continue
+		}
+		if err := informer.awaitSync(ctx); err != nil {
+			return nil, err
+		}
+		if object, found, _ := informer.GetStore().GetByKey(key.objectKey().String()); found {
+			return &object.(*entry).workload, nil
+		}
+	}
+	return nil, nil
+}
+
+// List implements Store.
+func (c *Cache) List(ctx context.Context, namespace, term string) (workloads []*Workload, err error) {
+	for _, informer := range c.informers {
+		if err := informer.awaitSync(ctx); err != nil {
+			return nil, err
+		}
+		var objects []any
+		switch indexer := informer.GetIndexer(); {
+		case namespace == metav1.NamespaceAll:
+			objects = indexer.List()
+		case term == "":
+			objects, err = indexer.ByIndex(toolscache.NamespaceIndex, namespace)
+		default:
+			objects, err = indexer.ByIndex(termIndex, namespace+"/"+term)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("list workloads of kind %s: %w", informer.kind, err)
+		}
+		for _, object := range objects {
+			workloads = append(workloads, &object.(*entry).workload)
+		}
+	}
+	return workloads, nil
+}
+
+// awaitSync waits for the first list, so that no workload seems to be missing.
+func (i informer) awaitSync(ctx context.Context) error {
+	if i.HasSynced() || toolscache.WaitForCacheSync(ctx.Done(), i.HasSynced) {
+		return nil
+	}
+	return fmt.Errorf("wait for the first list of kind %s: %w", i.kind, ctx.Err())
+}

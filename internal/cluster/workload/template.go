@@ -1,0 +1,45 @@
+package workload
+
+import (
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/intern"
+	"github.com/kick-dev/kick/internal/core/csi"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+// PodTemplate is what KICK reads of a Pod template.
+type PodTemplate struct {
+	labels, annotations map[string]string
+	// digest identifies the whole template.
+	digest string
+	// references are the Secrets and ConfigMaps that the containers consume, and classes the SecretProviderClasses that they mount.
+	references, classes []deps.Reference
+	// spec is nil in a cache.
+	spec *corev1.PodSpec
+}
+
+func readTemplate(template *corev1.PodTemplateSpec) PodTemplate {
+	return PodTemplate{
+		labels: template.Labels, annotations: template.Annotations, digest: rollout.Digest(template),
+		references: deps.Extract(&template.Spec), classes: csi.Classes(&template.Spec), spec: &template.Spec,
+	}
+}
+
+// slim returns the template for a cache. It has no spec, and only the annotations that restart the Pods or name sources.
+func (t PodTemplate) slim() PodTemplate {
+	all := t.annotations
+	t.spec, t.labels, t.annotations = nil, intern.Map(t.labels), nil
+	for name, value := range all {
+		if name == v1alpha1.RestartedAtAnnotation || foreign.Instructs(name) || deps.MeantAsDeclaration(name) {
+			if t.annotations == nil {
+				t.annotations = map[string]string{}
+			}
+			t.annotations[intern.String(name)] = value
+		}
+	}
+	return t
+}
