@@ -166,7 +166,8 @@ func (c *Controller) observe(
 		return nil, err
 	}
 	c.restless.note(key, result)
-	if result != observation.NoChange && result != observation.MetaOnly || record.CertificateUnread() {
+	contentIsNew := result != observation.NoChange && result != observation.MetaOnly
+	if contentIsNew || record.CertificateUnread() {
 		ctrl.LoggerFrom(ctx).Info("observed a source", "result", result, "changedAt", next.ChangedAt)
 		return next, c.store(ctx, key, record, next, consumers)
 	}

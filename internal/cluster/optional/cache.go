@@ -85,7 +85,8 @@ func (w *Watch) reduce(object any) *entry {
 // put stores or removes an object, and reports the change.
 func (w *Watch) put(ctx context.Context, next *entry) {
 	old := w.entry(next.ObjectName)
-	if reflect.DeepEqual(old.value, next.value) && (old.uid == next.uid || next.value == nil) {
+	recreated := next.value != nil && old.uid != next.uid
+	if !recreated && reflect.DeepEqual(old.value, next.value) {
 		return
 	}
 	// Neither call can fail, since the functions for keys and indexes cannot.

@@ -114,8 +114,9 @@ func (w *Watch) Settle(ctx context.Context) Availability { return w.SettleSince(
 func (w *Watch) SettleSince(ctx context.Context, since time.Time) Availability {
 	w.mu.Lock()
 	now, news := w.availability(), w.news
-	outdated := w.watcher.clock.Since(w.answered) >= discoveryPeriod || w.answered.Before(since) && w.watcher.clock.Since(since) >= 0
-	ask := len(w.feeds) == 0 && (now.State == Pending || outdated)
+	distrusted := w.answered.Before(since) && w.watcher.clock.Since(since) >= 0
+	needsAnswer := now.State == Pending || distrusted || w.watcher.clock.Since(w.answered) >= discoveryPeriod
+	ask := needsAnswer && len(w.feeds) == 0
 	w.asked = w.asked || ask
 	w.mu.Unlock()
 	if ask {
