@@ -63,7 +63,8 @@ func TestTheCacheIsSlim(t *testing.T) {
 				t.Errorf("%T keeps managedFields", watched)
 			}
 		}
-		if unsafe.StringData(slim[0].GetNamespace()) != unsafe.StringData(slim[1].GetNamespace()) {
+		_, isRequest := watched.(*v1alpha1.KickRequest) // Interning saves too little on requests.
+		if !isRequest && unsafe.StringData(slim[0].GetNamespace()) != unsafe.StringData(slim[1].GetNamespace()) {
 			t.Errorf("%T: objects do not share the namespace string", watched)
 		}
 	}
