@@ -89,7 +89,7 @@ func (w writer) Create(_ context.Context, object client.Object, _ ...client.Crea
 		}
 		object.SetGeneration(1)
 		if w.save(object); object.GetAnnotations()[wishes.Annotation] != "" {
-			c.wishTaken(object.(*v1alpha1.KickRequest))
+			c.wishTaken(object.(*v1alpha1.KickRequest), nil)
 		}
 		c.after(300*time.Millisecond, c.collectGarbage) // The owner may be gone already.
 		return nil
@@ -134,12 +134,12 @@ func (w writer) Delete(_ context.Context, object client.Object, options ...clien
 			return errConflict
 		}
 		w.m.c.judge.tell("%s deletes %v", w.m, addressOf(object))
-		w.m.c.drop(addressOf(object))
 		for key, target := range w.m.c.workloads {
 			if requestAddress(key) == addressOf(object) {
-				target.rescopedAt = w.m.c.now
+				w.m.c.judge.deletes(w.m, target)
 			}
 		}
+		w.m.c.drop(addressOf(object))
 		return nil
 	})
 }

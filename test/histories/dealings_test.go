@@ -18,6 +18,8 @@ type dealings struct {
 	// claim is the last report that all Pods carry the changes, and failure the last report that a restart has failed. Both may be nil.
 	claim   *claim
 	failure *failure
+	// adoption is nil unless the last status was written under adoption: Trust.
+	adoption *adoption
 	// openedAt is when the request last opened. It is zero while the request has ended.
 	openedAt time.Time
 	request  types.UID

@@ -11,6 +11,7 @@
 //	pod         Pods, from their binding to their end; podobjects has their API form
 //	kubelet     syncs, and what containers read; immutable has the kubelet's copy of an immutable source
 //	shape       Pod templates
+//	declared    sources that containers read from the API server, and the annotation that names them
 //	owner       Flux
 //
 // KICK:
@@ -21,6 +22,7 @@
 // The judge reads policies by rules and containers by staleness. It remembers KICK's work in dealings.
 //
 //	records     checks the ledger
+//	trust       says what the Pods count as having under adoption: Trust
 //	outcome     checks every decision; explain compares it with what the plugin shows
 //	stamping    checks every stamp; need and exempt say whether a Pod called for it
 //	claims      checks that every Pod carries a change when KICK says so, and afterwards
@@ -33,6 +35,7 @@
 //	promises    a story for each promise
 //	node        stories that were seen on a real node
 //	canaries    stories of canaries; clustercanaries has those under a cluster policy
+//	adoption    stories of adoption: Trust
 //	leaders     two leaders whose requests overtake each other
 //	random      random histories, made of actions, wishes and mishaps; settle ends them
 //	word        random histories under cluster policies, which nothing in the namespace lifts; redirects has their guard

@@ -6,9 +6,11 @@ import (
 	"time"
 )
 
-// exempt reports whether logic shows that a Pod carries a change although it came to its node before. KICK has to see that only if it has
-// read each of the contents concerned.
-func (j *judge) exempt(p *pod, t target) bool { return j.waitedFor(p, t) || j.sleptThrough(p, t) }
+// exempt reports whether the trust or logic says that a Pod carries a change although it came to its node before. KICK has to follow the
+// logic only if it has read each of the contents concerned.
+func (j *judge) exempt(p *pod, t target) bool {
+	return j.trusted(p.w, t) || j.waitedFor(p, t) || j.sleptThrough(p, t)
+}
 
 // followed reports whether every manager that learned of a change had read the content before it, and read no later one.
 func (j *judge) followed(t target, version int) bool {
@@ -17,7 +19,7 @@ func (j *judge) followed(t target, version int) bool {
 
 // waitedFor reports whether each reader of the Pod requires a source or key that did not exist before the change.
 func (j *judge) waitedFor(p *pod, t target) bool {
-	if !j.followed(t, t.version) || !j.c.removedAt[t.source].IsZero() {
+	if t.declared || !j.followed(t, t.version) || !j.c.removedAt[t.source].IsZero() {
 		return false
 	}
 	if t.version == 0 && j.latestDate(t).After(t.at) {

@@ -62,6 +62,7 @@ func (j *judge) awaited(d *decision, facts assess.Facts) {
 	case !stage.Ended(), stage == stored.Failed, !endsNow:
 	case delivery != assess.Delivered:
 		j.fail("the wait for %s goes on (%d), and its request says: %s", d.w.key, delivery, status.Ready().Message)
+	case d.adoption != nil && d.adoption.interrupts: // The request has checked a change that later counts as trusted.
 	case reasonOf(status) != v1alpha1.ReasonWithdrawn && review.Sentence() != status.Ready().Message:
 		j.fail("the wait for %s ends with %q, and its request with %q", d.w.key, review.Sentence(), status.Ready().Message)
 	}
@@ -88,7 +89,7 @@ func (d *decision) completed() (assess.Facts, bool) {
 		facts.Stragglers = must(inspection.Stragglers(silent, facts.Evidence.Revision))
 	}
 	if !facts.Evidence.PodsRead {
-		facts.Evidence.Pods, facts.Evidence.PodsRead = must(inspection.Pods(silent)), true
+		facts.Evidence.Pods, facts.Evidence.PodsRead = freshness.Declaring(must(inspection.Pods(silent)), facts.References), true
 	}
 	return facts, true
 }

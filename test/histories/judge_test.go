@@ -83,7 +83,7 @@ const tolerance = 3 * time.Second
 // sourceChanged notes that the consumers of a source may now get a request.
 func (j *judge) sourceChanged(name deps.Source) {
 	for _, w := range j.c.workloads {
-		if len(shapes[w.spec.id.shape].usesOf(name)) > 0 {
+		if len(w.uses().usesOf(name)) > 0 {
 			w.bornFresh = false
 		}
 	}
@@ -108,11 +108,15 @@ func (j *judge) stored(m *manager, object client.Object) {
 		if addressOf(object) != requestAddress(key) {
 			j.fail("I4: %s gets a second request, %s", key, object.Name)
 		}
+		if w := j.c.workloads[key]; w != nil && rulesFor(m.cache, w.labels).trust() {
+			w.bornFresh = false // The request records the adoption, also without a change.
+		}
 		if w := j.c.workloads[key]; w != nil && w.uid == target.UID && w.bornFresh {
 			j.fail("I8: %s came after all its sources were observed, and has a request", key)
 		}
 		if w := j.c.workloads[key]; w != nil {
 			w.follow(object)
+			w.noteAdoption(object, m.decisions[key])
 		}
 		if current := object.Status.CurrentRollout; current != nil {
 			j.onRecord[current.Stamp] = true
@@ -121,6 +125,14 @@ func (j *judge) stored(m *manager, object client.Object) {
 			j.wellFormed(&object.Status)
 		}
 	}
+}
+
+// deletes checks that a manager may delete the request of a workload.
+func (j *judge) deletes(m *manager, w *workload) {
+	if d := m.decisions[w.key]; w.adopted() && d != nil && d.rules.trust() {
+		j.fail("I2: the request of %s is deleted, so its next change would be trusted too", w.key)
+	}
+	w.rescopedAt = j.c.now
 }
 
 // Eventf implements events.EventRecorder.

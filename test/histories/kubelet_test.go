@@ -174,7 +174,7 @@ func (p *pod) create(k *container, then func()) {
 		if p.gone {
 			return
 		}
-		p.start(k, append(environment, p.files(k)...))
+		p.start(k, slices.Concat(environment, p.files(k), p.w.c.readFromAPI(k)))
 		if k.initial {
 			then()
 			return

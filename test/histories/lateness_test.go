@@ -65,6 +65,8 @@ func (j *judge) due(w *workload, calm time.Time, lacks func(comparison) bool) (s
 		return "the end of its request, since all old Pods are gone,", calm
 	case open && reasonOf(&r.Status) == v1alpha1.ReasonRollingOut && !v.atRest:
 		return "a failure, since its rollout is stuck,", w.stuckAt(calm, v.rules)
+	case v.adoption != nil && !w.adopted():
+		return "a request that records its adoption", calm
 	case owed.words == "":
 		return "", calm
 	case !open && !v.atRest && !owed.newerThan(w):

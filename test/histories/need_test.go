@@ -29,13 +29,13 @@ func (j *judge) needed(d *decision) {
 
 // older matches the Pods that need a restart for a change.
 func (j *judge) older(t target) func(*pod) bool {
-	return func(p *pod) bool { return p.consumes(t.source) && p.cameBy(t.at) && !j.exempt(p, t) }
+	return func(p *pod) bool { return p.consumes(t) && p.cameBy(t.at) && !j.exempt(p, t) }
 }
 
 // mayLookOlder also matches the Pods that came between a change and the latest date that a manager may have given it.
 func (j *judge) mayLookOlder(t target) func(*pod) bool {
 	date := j.latestDate(t)
-	return func(p *pod) bool { return p.consumes(t.source) && p.cameBy(date) && !j.exempt(p, t) }
+	return func(p *pod) bool { return p.consumes(t) && p.cameBy(date) && !j.exempt(p, t) }
 }
 
 // latestDate is the latest date that a manager may have given a change: the API server's, or the time of the read if the server gave none.

@@ -3,6 +3,7 @@ package histories
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -12,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
 	wishes "github.com/kick-dev/kick/internal/core/wish"
 )
 
@@ -32,6 +34,9 @@ func (w *workload) object() client.Object {
 	}
 	if w.redirected != "" {
 		metav1.SetMetaDataAnnotation(&meta, wishes.Annotation, w.redirected)
+	}
+	if name := w.spec.declared; name != (deps.Source{}) {
+		metav1.SetMetaDataAnnotation(&meta, "kick.dev/extra-sources", strings.ToLower(string(name.Kind))+"/"+name.Name)
 	}
 	switch w.key.kind {
 	case v1alpha1.Deployment:

@@ -36,7 +36,7 @@ type decision struct {
 // decided checks a decision before the manager carries it out.
 func (j *judge) decided(m *manager, made restarts.Decision) {
 	key := keyOf(made.Workload.Key)
-	d := &decision{Decision: made, view: m.view(made.Workload), m: m, w: j.c.workloads[key]}
+	d := &decision{Decision: made, view: m.view(made.Workload, made.Request), m: m, w: j.c.workloads[key]}
 	defer func() { m.decisions[key] = d }()
 	switch before, after := d.Request.Status.Phase, d.Step.Status.Phase; {
 	case d.Step.Delete && !before.Terminal():

@@ -134,8 +134,8 @@ func (p *pod) cameBy(at time.Time) bool {
 	return !p.bound.IsZero() && !p.bound.Truncate(time.Second).After(at)
 }
 
-// consumes reports whether the Pod's spec names a source.
-func (p *pod) consumes(name deps.Source) bool { return len(p.shape().usesOf(name)) > 0 }
+// consumes reports whether the Pod's spec names the source of a change, or its workload declares the source.
+func (p *pod) consumes(t target) bool { return t.declared || len(p.shape().usesOf(t.source)) > 0 }
 
 // setReady changes the readiness, which reaches the API server also during a sync.
 func (p *pod) setReady(ready bool) {

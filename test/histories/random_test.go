@@ -91,6 +91,7 @@ func (m *machine) fresh(keys ...string) map[string]string {
 func drawSpec(t *rapid.T, kind v1alpha1.WorkloadKind) workloadSpec {
 	spec := workloadSpec{replicas: oneOf[int32](t, "replicas", 0, 1, 1, 2, 2, 3, 3, 9)}
 	spec.id.shape = rapid.IntRange(0, len(shapes)-1).Draw(t, "shape")
+	spec.declared = drawDeclared(t)
 	if kind != v1alpha1.Deployment {
 		spec.onDelete = oneIn(t, "on delete", 8)
 	}
@@ -121,6 +122,9 @@ func drawSkew(t *rapid.T) time.Duration {
 
 func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 	p.Suspend, p.DryRun = oneIn(t, "suspend", 10), oneIn(t, "dry run", 10)
+	if oneIn(t, "trust", 3) {
+		p.Adoption = v1alpha1.AdoptionTrust
+	}
 	if oneIn(t, "select", 4) {
 		p.Discovery.WorkloadSelector.MatchLabels = map[string]string{"app": "web"}
 	}

@@ -49,6 +49,9 @@ func (j *judge) reads(m *manager, at address) {
 	if s.old != nil {
 		s.previous = j.c.contentAt[s.old.ResourceVersion]
 	}
+	if s.first() {
+		j.firstRead(s)
+	}
 	if m.sightings[name] = s; s.previous < s.version {
 		j.datings[name] = append(j.datings[name], s)
 	}
@@ -121,7 +124,7 @@ func (j *judge) datedChange(s sighting, last change, date time.Time) {
 
 // observed reports whether all sources of a new workload are on record, delivered, and older than the workload.
 func (j *judge) observed(w *workload) bool {
-	names := shapes[w.spec.id.shape].sources()
+	names := w.uses().sources()
 	if len(j.c.managers) != 1 || j.c.managers[0].working {
 		return false // Two leaders may deliver a change twice, and a stalled leader late.
 	}

@@ -3,6 +3,7 @@ package histories
 import (
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"pgregory.net/rapid"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -63,9 +64,10 @@ func (w *workload) redirect(asked wishes.Wish) bool {
 func (w writer) moveWish(object, patched client.Object) {
 	c := w.m.c
 	if r, is := patched.(*v1alpha1.KickRequest); is {
+		former := c.objects[addressOf(r)].(*v1alpha1.KickRequest).Spec.Manual
 		r.Generation++
 		w.save(r)
-		c.wishTaken(r)
+		c.wishTaken(r, former)
 	} else {
 		carrier, _ := workloads.Of(patched)
 		target := c.workloads[keyOf(carrier.Key)]
@@ -76,14 +78,15 @@ func (w writer) moveWish(object, patched client.Object) {
 	copyInto(object, c.objects[addressOf(object)])
 }
 
-// wishTaken tells the judge that a request holds a redirected restart. The guard grants no override.
-func (c *cluster) wishTaken(r *v1alpha1.KickRequest) {
+// wishTaken tells the judge that a request holds a redirected restart. The guard grants no override, but the former wish of
+// the request may stay with its own.
+func (c *cluster) wishTaken(r *v1alpha1.KickRequest, former *v1alpha1.ManualRestart) {
 	w, manual := c.workloads[workloadKey{r.Spec.TargetRef.Kind, r.Spec.TargetRef.Name}], *r.Spec.Manual
 	if w.wish != nil && w.wish.RequestedBy == manual.RequestedBy && w.wish.RequestedAt.Equal(&manual.RequestedAt) {
 		w.wish = &wish{manual, w.wish.madeAt, r.UID}
 		return
 	}
-	if manual.Override {
+	if manual.Override && !equality.Semantic.DeepEqual(&manual, former) {
 		c.judge.fail("I9: the redirected restart of %s has an override", w.key)
 	}
 	c.disturb(0)

@@ -30,6 +30,8 @@ const (
 	projected
 	// unmounted is a volume of the Pod that no container mounts.
 	unmounted
+	// byAPI is a read from the API server at the start of the container. No template shows it.
+	byAPI
 )
 
 // use is one thing that a container reads. Templates are made from uses, so that what a container is to carry does not
@@ -46,7 +48,7 @@ type use struct {
 func (u use) environment() bool { return u.way == envFrom || u.way == envKey }
 
 // files reports whether it is read from files that the kubelet has written.
-func (u use) files() bool { return !u.environment() && u.way != unmounted }
+func (u use) files() bool { return !u.environment() && u.way != unmounted && u.way != byAPI }
 
 // keys returns the keys that the container reads, nil for all.
 func (u use) keys() []string {
@@ -72,8 +74,11 @@ type shape struct {
 	inits    []string
 	sidecars []string
 	apps     []string
-	uses     []use
+	uses
 }
+
+// uses is all that some containers read.
+type uses []use
 
 var shapes = []shape{
 	{apps: []string{"app"}, uses: []use{{"app", db, envFrom, "", false}}},
@@ -96,10 +101,10 @@ var shapes = []shape{
 
 func (s shape) containers() []string { return slices.Concat(s.inits, s.sidecars, s.apps) }
 
-// usesOf lists what the template reads of a source.
-func (s shape) usesOf(source deps.Source) []use {
+// usesOf lists what the containers read of a source.
+func (s uses) usesOf(source deps.Source) []use {
 	var found []use
-	for _, u := range s.uses {
+	for _, u := range s {
 		if u.source == source {
 			found = append(found, u)
 		}
@@ -107,8 +112,8 @@ func (s shape) usesOf(source deps.Source) []use {
 	return found
 }
 
-// sources that the template reads, in the order of allSources.
-func (s shape) sources() []deps.Source {
+// sources that the containers read, in the order of allSources.
+func (s uses) sources() []deps.Source {
 	var found []deps.Source
 	for _, source := range allSources {
 		if len(s.usesOf(source)) > 0 {
@@ -119,7 +124,7 @@ func (s shape) sources() []deps.Source {
 }
 
 // mergedKeys are the keys of a source that any container reads, nil for all.
-func (s shape) mergedKeys(source deps.Source) []string {
+func (s uses) mergedKeys(source deps.Source) []string {
 	var keys []string
 	for _, u := range s.usesOf(source) {
 		if u.keys() == nil {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
 )
@@ -16,20 +17,28 @@ type view struct {
 	objects store
 	// known returns the latest version of a source's content in this view, -1 for none.
 	known func(deps.Source) int
+	// adoption is nil unless the rules have adoption: Trust.
+	adoption *adoption
 }
 
 // truth is the view of the API server.
 func (c *cluster) truth(w *workload) view {
-	return view{w.snapshot(), rulesFor(c.objects, w.labels), c.objects, func(name deps.Source) int { return c.content(name).version }}
+	v := view{snapshot: w.snapshot(), rules: rulesFor(c.objects, w.labels), objects: c.objects}
+	v.known = func(name deps.Source) int { return c.content(name).version }
+	v.adoption = w.adoptionIn(v, c.objects.request(w.key))
+	return v
 }
 
-func (m *manager) view(w *workloads.Workload) view {
-	return view{m.c.stateAt[w.Version()], rulesFor(m.cache, w.Labels()), m.cache, func(name deps.Source) int {
+func (m *manager) view(w *workloads.Workload, r *v1alpha1.KickRequest) view {
+	v := view{snapshot: m.c.stateAt[w.Version()], rules: rulesFor(m.cache, w.Labels()), objects: m.cache}
+	v.known = func(name deps.Source) int {
 		if record := m.ledger.Get(sourceKey(name)); record != nil {
 			return m.c.contentAt[record.ResourceVersion]
 		}
 		return -1
-	}}
+	}
+	v.adoption = m.c.workloads[keyOf(w.Key)].adoptionIn(v, r)
+	return v
 }
 
 // target is a change that the Pods of a workload have to carry.
@@ -40,20 +49,24 @@ type target struct {
 	// version is the last change of those keys.
 	version int
 	change
+	// declared is true if the annotation of the workload names the source.
+	declared bool
+	// assumes lists the versions that older Pods may be taken to have because of the adoption. Both are nil without trust.
+	adoption *adoption
+	assumes  []int
 }
 
-// targets lists the last change of each source that exists, that the present template reads, and that a policy admits.
+// targets lists the last change of each source that exists, that the workload reads, and that a policy admits.
 func (c *cluster) targets(v view) []target {
 	var all []target
-	s := shapes[v.spec.id.shape]
-	for _, name := range s.sources() {
+	for _, name := range v.uses.sources() {
 		object, upTo := v.objects[sourceAddress(name)], v.known(name)
 		if object == nil || upTo < 0 || !v.rules.admits(object.GetLabels()) {
 			continue
 		}
-		t := target{source: name}
+		t := target{source: name, declared: name == v.spec.declared, adoption: v.adoption, assumes: v.adoption.assumes(name, c.history[name])}
 		if v.rules.byKey(object.GetLabels()) {
-			t.keys = s.mergedKeys(name)
+			t.keys = v.uses.mergedKeys(name)
 		}
 		t.version = c.relevant(name, t.keys, upTo)
 		t.change = c.history[name][t.version]
@@ -87,7 +100,8 @@ func compareRun(p *pod, k *container, targets []target) []comparison {
 	var all []comparison
 	for _, t := range targets {
 		for _, r := range k.reads {
-			if r.use.source == t.source && (k.running || k.ended) {
+			counts, started := t.declared || r.use.way != byAPI, k.running || k.ended
+			if r.use.source == t.source && counts && started {
 				all = append(all, comparison{t, p, k, r})
 			}
 		}
@@ -96,7 +110,9 @@ func compareRun(p *pod, k *container, targets []target) []comparison {
 }
 
 // lacking reports whether the container has read the source before the change, and other content than it should carry.
-func (o comparison) lacking() bool { return o.r.version < o.version && o.differs(o.r.data, o.data) }
+func (o comparison) lacking() bool {
+	return o.r.version < o.version && o.differs(o.r.data, o.data) && !o.assumed()
+}
 
 // differs reports whether two contents differ in the keys that count for the container.
 func (o comparison) differs(a, b map[string]string) bool {
@@ -111,6 +127,8 @@ func (o comparison) String() string {
 	what, status := "environment", "shown"
 	if o.r.use.files() {
 		what = "files"
+	} else if o.r.use.way == byAPI {
+		what = "API server's answer"
 	}
 	if !slices.Contains(o.p.published, o.k.run) {
 		status = "not shown"

@@ -74,7 +74,7 @@ func (j *judge) permitted(d *decision) {
 	case !d.rules.reconciled(j.c.owners[d.w.key]) && !(d.asked() && d.Facts.Manual.Override):
 		d.object("I5: %s is stamped, and its owner is %+v", d.w.key, j.c.owners[d.w.key])
 	}
-	for _, u := range shapes[d.spec.id.shape].uses {
+	for _, u := range d.uses {
 		if d.objects[sourceAddress(u.source)] == nil && u.required() {
 			d.object("I5: %s is stamped, and new Pods would not start without %s", d.w.key, u.source)
 		}
@@ -129,7 +129,7 @@ func (j *judge) undisturbed(d *decision) {
 	// KICK counts old Pods while a request is open, and for its own restart only after half a minute.
 	watched := w.openedAt.Add(tolerance).Before(w.shrunkAt) && w.shrunkAt.Sub(w.kicks.at) > 30*time.Second+tolerance
 	regrown := w.progress().Remaining > w.steps.Remaining // A StatefulSet replaces a lost Pod by one of the old template.
-	ailing := countReady(w.live()) < len(w.live())
+	ailing := countReady(w.live()) < len(w.live()) || w.status.ready < w.status.updated // The status may be behind.
 	switch {
 	case w.completed || shrinks || w.gaveUp():
 	case ailing && w.progress().Remaining == 0: // No rollout is going to cure these Pods.

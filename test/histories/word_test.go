@@ -62,7 +62,7 @@ func (m *machine) impose(t *rapid.T) func() {
 	}
 	switch oneOf(t, "reach", "manages", "restrains", "freezes") {
 	case "manages":
-		spec.Discovery, spec.GitOps = &terms.Discovery, terms.GitOps
+		spec.Discovery, spec.GitOps, spec.Adoption = &terms.Discovery, terms.GitOps, terms.Adoption
 	case "freezes":
 		spec.ScheduleOnly, spec.Restart.Canary, spec.Restart.MaxConcurrent = true, 0, nil
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -72,6 +73,7 @@ type workload struct {
 // snapshot is the truth about a workload at one of its versions. A manager that has read the version can know no more.
 type snapshot struct {
 	spec  workloadSpec
+	uses  uses
 	kicks kicks
 	// syncedAt is when the controller had last counted the Pods, and steppedAt when a new Pod had last advanced the rollout.
 	syncedAt, steppedAt time.Time
@@ -79,7 +81,7 @@ type snapshot struct {
 }
 
 func (w *workload) snapshot() snapshot {
-	return snapshot{w.spec, w.kicks, w.syncedAt, w.steppedAt, w.atRest(), w.gaveUp()}
+	return snapshot{w.spec, w.uses(), w.kicks, w.syncedAt, w.steppedAt, w.atRest(), w.gaveUp()}
 }
 
 type workloadSpec struct {
@@ -88,6 +90,8 @@ type workloadSpec struct {
 	paused    bool
 	onDelete  bool
 	partition int32
+	// declared is the source that the annotation kick.dev/extra-sources names, zero for none.
+	declared deps.Source
 }
 
 // pace is how fast things go.
