@@ -8,6 +8,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -87,6 +88,10 @@ func (g *Gathering) shared(ctx context.Context, key source.Key, around *neighbou
 		}
 		if peer.Request == nil && record.Pending {
 			peer.Request = &v1alpha1.KickRequest{} // It is about to get one.
+		}
+		if peer.Request != nil && consumer.Scope.Trusts() {
+			reading, _ := readingOf(consumer.Scope, peer.Reference, metadata, record)
+			peer.Trusts = len(assess.Trusted(&peer.Request.Status, consumer.Scope, ObservedIn([]Reading{reading}), g.Now())) > 0
 		}
 		if peer.Releasing, err = g.releasing(ctx, consumer, peer.Request); err != nil {
 			return shared, err

@@ -3,7 +3,9 @@ package assess
 import (
 	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
@@ -13,6 +15,11 @@ type Adoption struct {
 	At time.Time
 	// Trusted are the changes that count as carried without a proof.
 	Trusted freshness.Changes
+}
+
+// Trusted returns the changes that the request of a workload takes on trust.
+func Trusted(status *v1alpha1.KickRequestStatus, scope policy.Scope, observed *Observed, now time.Time) freshness.Changes {
+	return newSubject(status, &Facts{Scope: scope, Observed: *observed}, now).Adoption.Trusted
 }
 
 func adoptionOf(s *subject) Adoption {

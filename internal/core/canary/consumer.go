@@ -27,6 +27,8 @@ type Consumer struct {
 	// Reference is its use of the source, and ChangedAt the last change that counts for it.
 	Reference deps.Reference
 	ChangedAt time.Time
+	// Trusts is true if it needs no restart for that change, because of adoption: Trust.
+	Trusts bool
 	// OwnDate is the date under which its request knows the change. It is zero if the source has one date for all consumers.
 	OwnDate time.Time
 }
@@ -173,7 +175,7 @@ func (c *Consumer) recovered() bool {
 
 // needs reports whether the consumer's request is open for the change, or is about to open.
 func (c *Consumer) needs(change freshness.Changes) bool {
-	if c.Request == nil {
+	if c.Request == nil || c.Trusts {
 		return false
 	}
 	last := c.Request.Status.CurrentRollout

@@ -1,0 +1,24 @@
+package histories
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+func TestAWorkloadThatTrustsAChangeIsNoCanaryForIt(t *testing.T) {
+	s := newScene(t, v1alpha1.Deployment, 1)
+	s.policy(func(p *v1alpha1.KickPolicySpec) {
+		p.Adoption, p.Restart.Canary = v1alpha1.AdoptionTrust, 1
+		p.Restart.QuietPeriod, p.Restart.MaxQuiet = &v1alpha1.Duration{Duration: time.Minute}, &v1alpha1.Duration{Duration: time.Hour}
+	})
+	s.lead()
+	s.c.pass(time.Minute)
+	s.rotate("2")
+	s.c.pass(10 * time.Second)
+	s.c.create(workloadKey{v1alpha1.Deployment, "small"}, workloadSpec{replicas: 1}, brisk)
+	s.c.pass(time.Hour)
+	s.expectRestarts(1)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+}
