@@ -266,7 +266,7 @@ func (e Evidence) returned(source deps.Source) []observation.Span {
 	spans := slices.Clone(e.Returned[source])
 	for i, span := range spans {
 		byTemplate := e.Rollout.Complete && e.allOfRevision() && (e.Carried.covers(source, span.Since) || e.hasRevised(source, span.Since))
-		if !span.Since.After(e.TrustedUntil) {
+		if !span.Since.After(e.TrustedUntil) && span.Until.After(e.TrustedUntil) { // The Pods are trusted to have this content.
 			spans[i].Since = time.Time{}
 		} else if byTemplate || e.Judged.covers(source, span.Since) && !e.Rollout.Partial {
 			spans[i].Since = span.Since.Truncate(time.Second)
