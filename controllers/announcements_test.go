@@ -49,6 +49,7 @@ func TestEachRestartIsAnnouncedWhereStampsAreRemovedAtOnce(t *testing.T) {
 			written++
 			delete(present.Spec.Template.Annotations, v1alpha1.RestartedAtAnnotation)
 			s.must(s.client.Update(t.Context(), present))
+			s.decide("web")
 		}
 		kicked += s.kicked()
 		s.pass(50 * time.Second)
@@ -177,24 +178,14 @@ func TestARestartWhoseStampIsPutBackIsAnnouncedOnce(t *testing.T) {
 	}
 }
 
-func TestAQuickRolloutCostsNoStatusOfItsOwn(t *testing.T) {
+func TestARestartIsOnRecordAndAnnouncedAsSoonAsItsStampIsWritten(t *testing.T) {
 	s := newShop(t, 0, "web")
 	s.change()
 	s.pass(time.Minute)
-	s.decide("web")
-	stampedAt, web := s.clock.Now(), s.deployment("web")
-	web.Generation++
-	s.must(s.client.Update(t.Context(), web))
-	if s.pass(time.Second); s.decide("web") != v1alpha1.ReasonStamping {
-		t.Fatalf("a second after the stamp: %s", s.decide("web"))
+	if got, kicked := s.decide("web"), s.kicked(); got != v1alpha1.ReasonRollingOut || kicked != 1 {
+		t.Fatalf("after the stamp: %s, with %d events", got, kicked)
 	}
-	s.rollOut("web")
-	web.Status.ObservedGeneration = web.Generation
-	s.must(s.client.Status().Update(t.Context(), web))
-	if got := s.decide("web"); got != v1alpha1.ReasonSucceeded || s.kicked() != 1 {
-		t.Fatalf("after the rollout: %s, and it has to be announced once", got)
-	}
-	if began := get(s, "deployment-web", &v1alpha1.KickRequest{}).Status.CurrentRollout.StartedAt; !began.Time.Equal(stampedAt) {
-		t.Errorf("the rollout began at %s, want the time of the stamp, %s", began, stampedAt)
+	if restart := get(s, "deployment-web", &v1alpha1.KickRequest{}).Status.CurrentRollout; !restart.Issued || !restart.StartedAt.Time.Equal(s.clock.Now()) {
+		t.Errorf("on record: %+v", restart)
 	}
 }

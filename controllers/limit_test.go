@@ -49,6 +49,7 @@ func TestAWorkloadWhosePassesFailHoldsUpNoOther(t *testing.T) {
 			for _, name := range tc.before {
 				s.decide(name)
 			}
+			s.pass(2 * time.Minute) // A restart then lists the Pods again.
 			s.refuse = func(what, name string) error {
 				if what == tc.refused && name == "lost" {
 					return errForbidden
@@ -126,7 +127,7 @@ func TestASlotIsPassedOnOnlyAfterTheEndOfItsRestartIsStored(t *testing.T) {
 		t.Errorf("while the first request still shows its restart: %s", got)
 	}
 	s.decide("first")
-	if got := s.decide("next"); got != v1alpha1.ReasonStamping {
+	if got := s.decide("next"); got != v1alpha1.ReasonRollingOut {
 		t.Errorf("after the first request has ended: %s", got)
 	}
 }

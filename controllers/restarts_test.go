@@ -22,7 +22,7 @@ func TestARestartListsPodsOnceBeforeAndOnceAfter(t *testing.T) {
 	s.pass(10 * time.Second)
 	s.decide("web")
 	s.decide("web")
-	if diff := cmp.Diff(map[string]int{toListPods: 2, toRecord: 2, toStamp: 1}, s.calls); diff != "" {
+	if diff := cmp.Diff(map[string]int{toListPods: 2, toRecord: 3, toStamp: 1}, s.calls); diff != "" {
 		t.Errorf("calls (-want +got):\n%s", diff)
 	}
 }
@@ -51,13 +51,14 @@ func TestARequestThatWaitsIsLookedAtWithoutListingItsPodsAgain(t *testing.T) {
 	}
 	s.change()
 	s.pass(time.Minute)
-	expect("the source has changed once more", v1alpha1.ReasonPolicySuspended, 1)
+	expect("the source has changed once more", v1alpha1.ReasonPolicySuspended, 2)
 	moved := s.deployment("web")
 	moved.Status.UnavailableReplicas = 1
 	s.must(s.client.Status().Update(t.Context(), moved))
-	expect("the workload has moved", v1alpha1.ReasonPolicySuspended, 2)
+	expect("the workload has moved", v1alpha1.ReasonPolicySuspended, 3)
+	s.pass(time.Hour)
 	suspend(false)
-	expect("nothing holds it back any more", v1alpha1.ReasonStamping, 3)
+	expect("nothing blocks it any more", v1alpha1.ReasonRollingOut, 4)
 }
 
 // A Secret is hardly ever read at its present version while somebody keeps a heartbeat in it.

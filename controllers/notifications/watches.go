@@ -25,7 +25,8 @@ type rule = queue.Rule[types.NamespacedName]
 
 // Loop describes the controller and its watches.
 func (r *Controller) Loop() queue.Loop[types.NamespacedName] {
-	collected := priorityqueue.AddOpts{After: time.Second} // A Secret that is written all the time costs one read a second.
+	// A Secret that is written all the time costs one read a second.
+	collected := func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{After: time.Second} }
 	return queue.Loop[types.NamespacedName]{
 		Name: "kicknotification", Workers: notificationWorkers, Reconciler: queue.RetryRaces(r.Reconcile),
 		LogValues: func(name types.NamespacedName) []any { return []any{"notification", name.String()} },

@@ -28,8 +28,8 @@ type Rule[K comparable] struct {
 	// SkipInitial ignores the objects of the first list, for keys that another watch queues at the start. A cluster is full of such
 	// objects, and a queue keeps the size that it once had.
 	SkipInitial bool
-	// Updates is the priority or delay of the keys of an update.
-	Updates priorityqueue.AddOpts
+	// Updates, if set, gives the keys of an update their priority and delay.
+	Updates func(before, after client.Object) priorityqueue.AddOpts
 	// Seen, if set, is shown the object of every event before any key is queued.
 	Seen func(object client.Object, deleted bool)
 }
@@ -57,10 +57,15 @@ func (r Rule[K]) Handler() handler.TypedFuncs[client.Object, K] {
 		},
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q Queue[K]) {
 			r.Seen(e.ObjectNew, false)
-			if r.Matters(e.ObjectOld, e.ObjectNew) {
-				r.add(ctx, e.ObjectOld, q, r.Updates)
-				r.add(ctx, e.ObjectNew, q, r.Updates)
+			if !r.Matters(e.ObjectOld, e.ObjectNew) {
+				return
 			}
+			var options priorityqueue.AddOpts
+			if r.Updates != nil {
+				options = r.Updates(e.ObjectOld, e.ObjectNew)
+			}
+			r.add(ctx, e.ObjectOld, q, options)
+			r.add(ctx, e.ObjectNew, q, options)
 		},
 		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[client.Object], q Queue[K]) {
 			r.Seen(e.Object, true)

@@ -129,9 +129,6 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	}
 
 	known := c.memory.recall(key)
-	if pause := known.notes.attempts.respite(target, present, c.Clock.Now()); pause > 0 {
-		return followRollout(pause), nil
-	}
 	p := &pass{Controller: c, gathering: c.Gatherer.Begin(target), attempts: known.notes.attempts}
 	p.gathering.Sighting, p.gathering.Notes = known.sighting, known.notes.gathered
 	defer c.memory.update(key, func(r *remembered) { r.notes = notes{p.gathering.Notes, p.attempts} })
@@ -141,54 +138,48 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 		return result, errors.Join(err, p.requestIfStale(ctx))
 	}
 	p.attempts = p.attempts.of(present)
+	if err := p.gather(ctx, present); err != nil {
+		return p.fail(present, err)
+	}
 	return p.advance(ctx, present)
 }
 
 // requestIfStale gives a workload its request if its Pods are stale. The workload may have come into scope after a change.
 func (p *pass) requestIfStale(ctx context.Context) error {
 	g := p.gathering
-	if err := g.Refresh(ctx); err != nil {
+	if err := g.Gather(ctx, nil); err != nil {
 		return err
 	}
-	for {
-		switch found := assess.Of(nil, &g.Facts, p.Settings.TTL, p.Clock.Now()); {
-		case !found.Stage.Ended(), rotatedMidway(&g.Facts):
-			return p.Ensure(ctx, g.Workload)
-		case found.Need == assess.NeedNothing:
-			g.Note(found.Found)
-			return nil
-		default:
-			if err := g.Supply(ctx, found.Need); err != nil {
-				return err
-			}
-		}
+	found := assess.Of(nil, &g.Facts, p.Settings.TTL, p.Clock.Now())
+	if !found.Stage.Ended() || rotatedMidway(&g.Facts) {
+		return p.Ensure(ctx, g.Workload)
 	}
+	g.Remember(request.Step{Checked: found.Checked})
+	return nil
 }
 
 // rotatedMidway reports whether the Secrets Store CSI driver has made Pods stale during a rollout. Nothing else gives the workload its
 // request before that rollout is complete, which may be never.
 func rotatedMidway(gathered *assess.Facts) bool {
-	return !gathered.Evidence.Rollout.Complete && slices.ContainsFunc(gathered.Mounts, func(f csi.Finding) bool { return len(f.Stale) > 0 })
+	return !gathered.Rollout.Complete && slices.ContainsFunc(gathered.Mounts, func(f csi.Finding) bool { return len(f.Stale) > 0 })
 }
 
 // advance takes a request one step further: decide, store, act.
 func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl.Result, error) {
 	key := p.gathering.Workload.Key
 	step, now, err := p.decide(ctx, present)
-	if err == nil && !step.Delete {
-		err = p.store(ctx, present, step, now)
+	if err != nil {
+		return p.fail(present, err)
 	}
+	if step.Delete {
+		return ctrl.Result{}, p.remove(ctx, present)
+	}
+	saved, err := p.store(ctx, present, step, now)
 	switch {
 	case err != nil:
-		// A failure can last, as a missing right does. It must not hold up other workloads.
-		if !queue.LostRace(err) && !stored.Restarting(&present.Status) {
-			p.slots.release(key)
-		}
-		return ctrl.Result{}, err
-	case step.Delete:
-		return ctrl.Result{}, p.remove(ctx, present)
+		return p.fail(present, err)
 	case step.Stamp != "":
-		return p.stamp(ctx, step)
+		return p.stamp(ctx, saved, step)
 	case step.TakeBack:
 		p.slots.release(key)
 		return ctrl.Result{}, p.workloads.TakeBack(ctx, p.gathering.Workload)
@@ -213,21 +204,35 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 	}
 }
 
-// decide asks the core for the next step and supplies the facts that the core asks for. It also returns the time of the decision.
-func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
+// fail ends a pass with an error. An error can last, as a missing permission does, and must not block other workloads.
+func (p *pass) fail(present *v1alpha1.KickRequest, err error) (ctrl.Result, error) {
+	if !queue.LostRace(err) && !stored.Restarting(&present.Status) {
+		p.slots.release(p.gathering.Workload.Key)
+	}
+	return ctrl.Result{}, err
+}
+
+func (p *pass) gather(ctx context.Context, present *v1alpha1.KickRequest) error {
 	g := p.gathering
 	g.Facts.Issued, g.Facts.IssuedAt, g.Facts.Denied = p.attempts.issued, p.attempts.issuedAt, p.attempts.denied
 	if err := p.Clock.Confirm(ctx); err != nil {
-		return step, now, fmt.Errorf("ask the API server for the time: %w", err)
+		return fmt.Errorf("ask the API server for the time: %w", err)
 	}
-	if err := g.ForRequest(ctx, present); err != nil {
-		return step, now, err
-	}
+	return g.Gather(ctx, present)
+}
+
+// decide asks the core for the next step and supplies the facts that the core asks for. It also returns the time of the decision.
+func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step request.Step, now time.Time, err error) {
+	g := p.gathering
 	for err == nil {
 		now = p.Clock.Now()
 		switch step = request.Next(present.Status, g.Facts, p.Settings, now); step.Need {
 		case assess.NeedNothing:
-			g.Note(step.Found)
+			if g.TooOldFor(step) {
+				err = g.ReadSnapshot(ctx)
+				continue
+			}
+			g.Remember(step)
 			if p.Decided != nil {
 				p.Decided(Decision{present, g.Workload, g.Facts, p.Settings, now, step})
 			}
@@ -246,32 +251,33 @@ func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step 
 
 // store puts the status of a step on record and announces the change. Before a stamp it writes even an unchanged status: the write
 // fails if another replica has moved the request on.
-func (p *pass) store(ctx context.Context, present *v1alpha1.KickRequest, step request.Step, now time.Time) error {
+func (p *pass) store(ctx context.Context, present *v1alpha1.KickRequest, step request.Step, now time.Time) (*v1alpha1.KickRequest, error) {
 	changed := !equality.Semantic.DeepEqual(present.Status, step.Status)
 	if !changed && step.Stamp == "" {
-		return nil
+		return present, nil
 	}
-	stored, err := p.saveStatus(ctx, present, step.Status)
+	saved, err := p.saveStatus(ctx, present, step.Status)
 	if err == nil && changed {
-		p.announce(ctx, present, stored, now)
-		p.warn(present, stored, step)
+		p.announce(ctx, present, saved, now)
+		p.warn(present, saved, step)
 	}
-	return err
+	return saved, err
 }
 
-// stamp writes the stamp of a stored step to the workload.
-func (p *pass) stamp(ctx context.Context, step request.Step) (ctrl.Result, error) {
+// stamp writes the stamp of a stored step to the workload, and records that the rollout has begun.
+func (p *pass) stamp(ctx context.Context, saved *v1alpha1.KickRequest, step request.Step) (ctrl.Result, error) {
 	target := p.gathering.Workload
 	p.attempts.decided = step.Stamp
 	switch err := p.workloads.Stamp(ctx, target, step.Stamp); {
 	case err == nil:
-		p.attempts.issued, p.attempts.denied = step.Stamp, assess.Denial{}
-		p.attempts.issuedAt, p.attempts.issuedOver = p.Clock.Now(), target.Generation()
+		now := p.Clock.Now()
+		p.attempts.issued, p.attempts.issuedAt, p.attempts.denied = step.Stamp, now, assess.Denial{}
 		if latest := step.Status.LatestObservedDependencyChange; latest != nil {
-			p.Metrics.Stamped(p.Clock.Now().Sub(latest.Time))
+			p.Metrics.Stamped(now.Sub(latest.Time))
 		}
 		ctrl.LoggerFrom(ctx).Info("restarted the workload", "stamp", step.Stamp)
-		return followRollout(firstLook), nil
+		p.gathering.Restarted(step.Stamp, now)
+		return p.advance(ctx, saved)
 	case refused(err):
 		p.attempts.denied = assess.Denial{Stamp: step.Stamp, Message: err.Error(), Until: p.Clock.Now().Add(denialPause)}
 		p.Metrics.Restarted(target.Key.Kind, report.OutcomeDenied)

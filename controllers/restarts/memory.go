@@ -42,11 +42,10 @@ type attempts struct {
 	request types.UID
 	// decided is the last stamp that this process put on record, and issued the last one that it wrote to the template.
 	decided, issued string
-	// issuedAt is the time of that write, and issuedOver the generation of the workload before it.
-	issuedAt   time.Time
-	issuedOver int64
-	denied     assess.Denial
-	waits      report.History
+	// issuedAt is the time of that write.
+	issuedAt time.Time
+	denied   assess.Denial
+	waits    report.History
 }
 
 func (m *memory) recall(key workload.Key) remembered {

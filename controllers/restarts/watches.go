@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -26,10 +27,8 @@ type rule = queue.Rule[workload.Key]
 
 // Loop describes the controller and its watches.
 func (c *Controller) Loop() queue.Loop[workload.Key] {
-	// Most updates of a workload show the progress of a rollout, which can wait for restarts that are due.
-	unhurried := priorityqueue.AddOpts{Priority: new(handler.LowPriority)}
 	watches := slices.Concat(
-		rule{Keys: itself, Matters: queue.Written, Updates: unhurried, Seen: c.sawWorkload}.On(workload.Objects()...),
+		c.workloadRule().On(workload.Objects()...),
 		rule{Keys: targetOf, Matters: requestMatters, Seen: c.sawRequest}.On(&v1alpha1.KickRequest{}),
 		rule{Keys: c.inReachOf, Matters: queue.Respecified}.On(c.Gatherer.Scopes.PolicyObjects()...),
 	)
@@ -44,6 +43,35 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 	return queue.Loop[workload.Key]{
 		Name: "kickrequest", Workers: c.Workers, Reconciler: queue.RetryRaces(c.reconcile), Watches: watches, Waker: &c.Waker,
 		LogValues: func(key workload.Key) []any { return []any{"workload", key.String(), "request", nameOf(key).String()} },
+	}
+}
+
+// stepBatch is how long the steps of a rollout are collected. Each decision lists the Pods, and a rollout has several steps for each Pod.
+const stepBatch = 5 * time.Second
+
+// workloadRule queues a workload when it changes. Most updates concern a rollout, which can wait for the restarts that are due.
+func (c *Controller) workloadRule() rule {
+	return rule{Keys: itself, Matters: queue.Written, Seen: c.sawWorkload, Updates: func(before, after client.Object) priorityqueue.AddOpts {
+		options := priorityqueue.AddOpts{Priority: new(handler.LowPriority)}
+		if c.isStep(before, after) {
+			options.After = stepBatch
+		}
+		return options
+	}}
+}
+
+// isStep reports whether an update only takes a rollout further without completing it. KICK's own stamp is the first such step.
+func (c *Controller) isStep(before, after client.Object) bool {
+	old, _ := workload.Of(before)
+	current, _ := workload.Of(after)
+	switch {
+	case current.Rollout().Complete, workload.Redescribed(before, after):
+		return false
+	case old.Stamp() != current.Stamp():
+		present, _ := c.latest(context.Background(), current.Key)
+		return present != nil && present.Status.CurrentRollout != nil && present.Status.CurrentRollout.Stamp == current.Stamp()
+	default:
+		return old.Generation() == current.Generation() && !old.Rollout().Complete
 	}
 }
 

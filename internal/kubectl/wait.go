@@ -170,10 +170,10 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	if !gathered.Scope.Managed() {
 		return checkResult{}, fmt.Errorf("%s, so KICK brings no change to its Pods", notManaged(w.key))
 	}
-	if found := assess.Of(input.Status(), &gathered, input.Settings.TTL, w.cluster.Now()); found.Lends() {
+	if found := assess.Of(input.Status(), &gathered, input.Settings.TTL, w.cluster.Now()); found.TemplateUsedElsewhere {
 		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", shown(w.key), found.Sentence())
 	}
-	if !gathered.Evidence.PodsRead || !gathered.Evidence.RevisionRead {
+	if input.PodsUnseen {
 		return checkResult{}, fmt.Errorf("cannot check whether Pods carry the changes: %s", strings.Join(input.Unseen, "; "))
 	}
 	if missing, err := w.learnChanges(ctx, target, gathered.Mounts); missing != "" || err != nil {

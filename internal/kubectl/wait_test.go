@@ -119,16 +119,14 @@ func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
 		awaited: &assess.Observed{Changes: freshness.Changes{db: noon}},
 	}
 	old := freshness.Pod{
-		Name: "web-1-a", LeavesSince: noon.Add(5 * time.Second), ArrivedAt: noon.Add(-time.Hour),
+		Name: "web-1-a", LeavesSince: noon.Add(5 * time.Second), ScheduledAt: noon.Add(-time.Hour),
 		Fetches: []deps.Reference{{Source: db, Readers: []deps.Reader{{Container: "app"}}}},
 	}
 	for leavesBy, over := range map[time.Time]bool{noon.Add(35 * time.Second): false, noon.Add(-time.Hour): true} {
 		old.LeavesBy = leavesBy
 		facts := assess.Facts{
-			Scope: policy.Scope{Policies: []policy.Policy{{Name: "all"}}},
-			Evidence: freshness.Evidence{
-				Rollout: rollout.State{Complete: true}, RevisionRead: true, PodsRead: true, Pods: []freshness.Pod{old},
-			},
+			Scope:   policy.Scope{Policies: []policy.Policy{{Name: "all"}}},
+			Rollout: rollout.State{Complete: true}, Snapshot: freshness.Snapshot{Pods: []freshness.Pod{old}},
 		}
 		seen, err := w.conclude(explain.Input{Facts: facts})
 		if err != nil || seen.over != over || !over && !strings.Contains(seen.line, "shutting down: 1") {

@@ -45,16 +45,14 @@ func TestWaitClaimsNothingForSourcesThatKICKHasNotJudged(t *testing.T) {
 				cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
 				awaited: &assess.Observed{Changes: tc.changes},
 			}
-			pod := freshness.Pod{Name: "web-1-a", ArrivedAt: noon.Add(-time.Hour), Fetches: []deps.Reference{db}}
+			pod := freshness.Pod{Name: "web-1-a", ScheduledAt: noon.Add(-time.Hour), Fetches: []deps.Reference{db}}
 			seen, err := w.conclude(explain.Input{
 				Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
 					Phase: v1alpha1.PhaseNoLongerRequired, AdoptedAt: &metav1.MicroTime{Time: noon},
 				}},
 				Facts: assess.Facts{
 					Scope: policy.Scope{Policies: []policy.Policy{trusting}}, References: []deps.Reference{db},
-					Evidence: freshness.Evidence{
-						Rollout: rollout.State{Complete: true}, RevisionRead: true, PodsRead: true, Pods: []freshness.Pod{pod},
-					},
+					Rollout: rollout.State{Complete: true}, Snapshot: freshness.Snapshot{Pods: []freshness.Pod{pod}},
 				},
 				Standings: map[deps.Source]explain.SourceState{db.Source: {Standing: tc.standing}}, Warnings: tc.typos,
 			})

@@ -35,13 +35,10 @@ func (c *cluster) pass(d time.Duration) {
 	c.reach(end)
 }
 
-// reach moves the clock on. It first saves the Pods for lists that lag, and lets the judge look for omissions on the way.
+// reach moves the clock on. It lets the judge look for omissions on the way.
 func (c *cluster) reach(later time.Time) {
 	if !later.After(c.now) {
 		return
-	}
-	for _, w := range c.workloads {
-		w.keepPods()
 	}
 	for next := c.judge.nextAudit(); !next.After(later); next = c.judge.nextAudit() {
 		c.now = latest(c.now, next)

@@ -22,10 +22,8 @@ const (
 
 	datedLate    excuse = "extra: dated later than it happened"
 	justLost     excuse = "extra: a Pod was deleted a moment ago, and its workload did not show it"
-	overtaking   excuse = "extra: over KICK's own stuck rollout, whose template is older than the change"
 	traceless    excuse = "early: an old Pod left before KICK saw it shut down"
 	intoRollback excuse = "early: into a rollback, whose revision is old"
-	shownOlder   excuse = "status: a Pod was deleted, and the status of its workload does not show it"
 	unrequested  excuse = "late: a workload without a request gets one only when its rollout is complete"
 	seenLate     excuse = "failure: a stamp that a tool removed was missed for half a minute"
 )
@@ -34,7 +32,7 @@ const (
 // has begun to hide a fault.
 var caps = map[excuse]int{
 	wholeSeconds: 2, removedUnseen: 5, changedBack: 10, leftUnseen: 5, cameBack: 12, redeployed: 2, sealedUnseen: 5, inherited: 15,
-	datedLate: 15, justLost: 5, overtaking: 12, traceless: 3, intoRollback: 6, unrequested: 20, shownOlder: 30, seenLate: 2,
+	datedLate: 15, justLost: 5, traceless: 3, intoRollback: 6, unrequested: 20, seenLate: 2,
 }
 
 // byChance is how many cases a limit may excuse beyond its cap, so that a short run does not fail by bad luck.

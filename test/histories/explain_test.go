@@ -2,7 +2,6 @@ package histories
 
 import (
 	"slices"
-	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
@@ -22,16 +21,8 @@ func (j *judge) explained(d *decision) {
 	explanation := request.Explain(&d.Request.Status, facts, d.Settings, d.Now)
 	decided, shown := d.Step, explanation.Step
 	if shown.Status.Phase != decided.Status.Phase || reasonOf(&shown.Status) != reasonOf(&decided.Status) || shown.Stamp != decided.Stamp {
-		evidence := d.Facts.Evidence
-		if evidence.Rollout.Leaving && !evidence.PodsRead && shown.Status.Phase == v1alpha1.PhaseSucceeded {
-			return // The decision checks terminating Pods later.
-		}
-		if !evidence.PodsRead && len(explanation.Leaving.Pods)+len(explanation.Except.Overdue) > 0 && d.w.inherits() && j.c.startedAfter(d.w.created) {
+		if d.idle() && d.w.inherits() && j.c.startedAfter(d.w.created) {
 			j.excuse(inherited, d.w, d.w.created)
-			return
-		}
-		if heard := d.heardOfPods(); !evidence.PodsRead && len(d.w.lostSince(heard)) > 0 {
-			j.excuse(shownOlder, d.w, heard)
 			return
 		}
 		j.fail("%s is explained as %s/%s (stamp %q) and decided as %s/%s (stamp %q)", d.w.key, shown.Status.Phase,
@@ -49,13 +40,13 @@ func (j *judge) awaited(d *decision, facts assess.Facts) {
 	if d.Step.Stamp != "" || d.overtakes() && d.Step.Status.Phase != v1alpha1.PhaseExecuting {
 		return // The facts do not show the stamp yet, or only the template was judged.
 	}
-	if !facts.Scope.Managed() || reasonOf(status) == v1alpha1.ReasonNotManaged || facts.Unobserved {
+	if !facts.Scope.Managed() || reasonOf(status) == v1alpha1.ReasonNotManaged || len(facts.Unobserved) > 0 {
 		return // The command refuses, or waits for the first read.
 	}
 	review := assess.Of(status, &facts, d.Settings.TTL, d.Now).Review()
 	delivery, endsNow := review.Delivery(), !status.CompletedAt.Equal(d.Request.Status.CompletedAt)
 	switch stage := stored.StageOf(status); {
-	case !stage.Ended() && delivery != assess.UnderWay && (d.Facts.Evidence.PodsRead || stage != stored.Draining):
+	case !stage.Ended() && delivery != assess.UnderWay:
 		j.fail("the wait for %s ends (%d), and its request is %s/%s", d.w.key, delivery, status.Phase, reasonOf(status))
 	case stage == stored.Failed && delivery == assess.UnderWay && len(review.Leaving.Pods) == 0:
 		j.fail("the wait for %s goes on, and its restart has failed", d.w.key)
@@ -68,28 +59,19 @@ func (j *judge) awaited(d *decision, facts assess.Facts) {
 	}
 }
 
-// heardOfPods is when the Pods were counted for the last version of the workload that the manager's watch has shown.
-func (d *decision) heardOfPods() time.Time {
-	if cached := d.m.cache[address{string(d.w.key.kind), d.w.key.name}]; cached != nil {
-		return d.m.c.stateAt[cached.GetResourceVersion()].syncedAt
-	}
-	return d.syncedAt
-}
+func (d *decision) idle() bool { return assess.Idle(&d.Request.Status, &d.Facts, d.Now) }
 
-// completed adds the evidence that the decision did not ask for. It returns false if the workload has changed.
+// completed adds the snapshot of an idle workload, which only the plugin reads. It returns false if the workload has changed.
 func (d *decision) completed() (assess.Facts, bool) {
 	facts, inspection := d.Facts, (&workloads.Client{Live: d.m.c}).Inspect(d.Workload)
 	if d.w.generation != d.Workload.Generation() {
 		return facts, false
 	}
-	if !facts.Evidence.RevisionRead {
-		facts.Evidence.Revision, facts.Evidence.RevisionRead = must(inspection.Revision(silent)), true
-	}
-	if !facts.Evidence.Rollout.Complete && facts.Stragglers == nil {
-		facts.Stragglers = must(inspection.Stragglers(silent, facts.Evidence.Revision))
-	}
-	if !facts.Evidence.PodsRead {
-		facts.Evidence.Pods, facts.Evidence.PodsRead = freshness.Declaring(must(inspection.Pods(silent)), facts.References), true
+	if d.idle() {
+		must(0, inspection.ListPods(silent))
+		facts.Pods = freshness.Declaring(freshness.PodsOf(inspection.Listed), facts.References)
+		facts.Revision = must(inspection.Revision(silent))
+		facts.Stragglers = must(inspection.Stragglers(silent, facts.Revision))
 	}
 	return facts, true
 }
@@ -122,7 +104,7 @@ func (d *decision) decidedBefore() bool {
 
 // explainedEvidence checks that the verdict follows from the evidence shown.
 func (j *judge) explainedEvidence(d *decision, explanation request.Explanation) {
-	if !d.Facts.Evidence.Rollout.Complete {
+	if !d.Facts.Rollout.Complete {
 		return // Over a rollout that is stuck the template is judged, not the Pods.
 	}
 	reason := reasonOf(&d.Step.Status)
@@ -135,7 +117,7 @@ func (j *judge) explainedEvidence(d *decision, explanation request.Explanation) 
 	}
 	for _, line := range explanation.Proofs {
 		older := slices.ContainsFunc(line.Readings, func(r freshness.Reading) bool { return r.Ground == freshness.Older })
-		if older != (line.Proof == freshness.Unproven) {
+		if byTemplate := !line.Bound.IsZero(); !byTemplate && older != (line.Proof == freshness.Unproven) {
 			j.fail("%s: %s is %s, with the readings %+v", d.w.key, line.Source, line.Proof, line.Readings)
 		}
 	}

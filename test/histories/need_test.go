@@ -20,8 +20,6 @@ func (j *judge) needed(d *decision) {
 		d.limit = datedLate
 	case wanted(w.lostUnseen(), j.mayLookOlder):
 		d.limit = justLost
-	case !d.atRest && d.kicks.value != "" && d.spec.id.stamp == d.kicks.value && j.templateOlder(d, targets):
-		d.limit = overtaking
 	default:
 		d.object("I1, I6: %s is stamped, and no Pod needs a restart", w.key)
 	}
@@ -61,13 +59,8 @@ func (j *judge) templateOlder(d *decision, targets []target) bool {
 		slices.ContainsFunc(targets, func(t target) bool { return !made.After(j.latestDate(t)) })
 }
 
-// lostUnseen returns the Pods whose deletion the status of the workload or a list from the cache may not show yet.
-func (w *workload) lostUnseen() []*pod {
-	if lately := w.c.now.Add(-lateBy); lately.Before(w.syncedAt) {
-		return w.lostSince(lately)
-	}
-	return w.lostSince(w.syncedAt)
-}
+// lostUnseen returns the Pods whose deletion the status of the workload does not show yet.
+func (w *workload) lostUnseen() []*pod { return w.lostSince(w.syncedAt) }
 
 func (w *workload) lostSince(at time.Time) []*pod {
 	first, _ := slices.BinarySearchFunc(w.lost, at, func(p *pod, at time.Time) int { return p.deletedAt.Compare(at) })

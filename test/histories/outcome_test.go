@@ -74,7 +74,7 @@ func (j *judge) repeatable(d *decision) {
 
 // overtakes reports whether the decision began with an incomplete rollout of KICK's own, and leaves the request open.
 func (d *decision) overtakes() bool {
-	return d.Request.Status.Phase == v1alpha1.PhaseExecuting && !d.Facts.Evidence.Rollout.Complete && !d.Step.Status.Phase.Terminal()
+	return d.Request.Status.Phase == v1alpha1.PhaseExecuting && !d.Facts.Rollout.Complete && !d.Step.Status.Phase.Terminal()
 }
 
 // wellFormed checks what holds for every status.

@@ -84,7 +84,7 @@ func (p *pod) after(d time.Duration, do func()) {
 }
 
 // stir notes that something has happened to the Pod.
-func (p *pod) stir() { p.w.unkept, p.w.stirredAt = true, p.w.c.now }
+func (p *pod) stir() { p.w.stirredAt = p.w.c.now }
 
 func (w *workload) createPod(r *revision, ordinal int) {
 	p := &pod{w: w, name: w.key.name + "-" + w.c.id(), revision: r, ordinal: ordinal, created: w.c.now, kept: map[deps.Source]content{}, watches: map[*manager]func(){}}

@@ -13,47 +13,10 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// lateBy is how far a list of Pods from the API server's cache may be behind.
-const lateBy = 2 * time.Second
-
-// pastPods are the Pods of a workload as they were from some time on.
-type pastPods struct {
-	since time.Time
-	pods  []*pod
-}
-
-// keepPods keeps the Pods as they are now, for as long as a late list may show them.
-func (w *workload) keepPods() {
-	if w.unkept {
-		w.past, w.unkept = append(w.past, pastPods{w.c.now, copies(w.pods)}), false
-	}
-	for len(w.past) > 1 && !w.past[1].since.After(w.c.now.Add(-lateBy)) {
-		w.past = w.past[1:]
-	}
-}
-
-func copies[T any](originals []*T) []*T {
-	all := make([]*T, len(originals))
-	for i, original := range originals {
-		all[i] = new(*original)
-	}
-	return all
-}
-
-// listPods answers a list of Pods. Every second list from the API server's cache lags.
-func (w *workload) listPods(cached bool) []corev1.Pod {
-	shown := w.pods
-	if cached {
-		if w.lists++; w.lists%2 == 0 {
-			for i, then := range w.past {
-				if i == 0 || !then.since.After(w.c.now.Add(-lateBy)) {
-					shown = then.pods
-				}
-			}
-		}
-	}
-	objects := make([]corev1.Pod, len(shown))
-	for i, p := range shown {
+// listPods answers a list of Pods.
+func (w *workload) listPods() []corev1.Pod {
+	objects := make([]corev1.Pod, len(w.pods))
+	for i, p := range w.pods {
 		objects[i] = p.object()
 	}
 	return objects

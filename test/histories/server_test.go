@@ -198,7 +198,7 @@ func (c *cluster) List(ctx context.Context, list client.ObjectList, options ...c
 		}
 		switch list := list.(type) {
 		case *corev1.PodList:
-			list.Items = append(list.Items, w.listPods(wanted.Raw != nil && wanted.Raw.ResourceVersion == "0")...)
+			list.Items = append(list.Items, w.listPods()...)
 		case *appsv1.ReplicaSetList:
 			list.Items = w.replicaSets()
 		case *appsv1.ControllerRevisionList:

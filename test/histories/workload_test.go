@@ -47,11 +47,6 @@ type workload struct {
 	redirected string
 	// noted are the replicas that the controller of a Deployment has scaled its ReplicaSets for.
 	noted int32
-	// past holds the recent states of the Pods, and unkept is true if the Pods have changed since.
-	// lists counts the lists from the cache.
-	past   []pastPods
-	unkept bool
-	lists  int
 
 	// What only the truth knows.
 	changedAt     time.Time // of the template
@@ -169,7 +164,7 @@ func (c *cluster) orphan(w *workload) {
 
 // takeOver adopts the Pods and revisions of a deleted workload.
 func (w *workload) takeOver(former *workload) {
-	w.pods, w.revisions, w.unkept = former.pods, former.revisions, true
+	w.pods, w.revisions = former.pods, former.revisions
 	for _, p := range w.pods {
 		p.w = w
 	}

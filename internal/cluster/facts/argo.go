@@ -13,32 +13,26 @@ import (
 	"github.com/kick-dev/kick/internal/core/disruption"
 )
 
-// AskRunner looks for a workload that runs the template of a managed one.
-func (g *Gathering) AskRunner(ctx context.Context) error {
-	if g.Facts.Runner = (assess.Runner{}); !g.Facts.Scope.Managed() {
+// AskTemplateUser looks for a workload that runs the template of a managed one.
+func (g *Gathering) AskTemplateUser(ctx context.Context) error {
+	if g.Facts.TemplateUser = (assess.TemplateUser{}); !g.Facts.Scope.Managed() {
 		return nil
 	}
 	runner, err := g.Scopes.Workloads.Runner(ctx, g.Workload)
 	if errors.Is(err, workload.ErrRolloutsUnseen) || apierrors.IsForbidden(err) {
-		g.Facts.Runner.Unseen = true
+		g.Facts.TemplateUser.Unseen = true
 		return nil
 	}
 	if runner == nil {
 		return err
 	}
 	scope, err := g.Scopes.Of(ctx, runner)
-	g.Facts.Runner = assess.Runner{ID: runner.Key.ID(), Managed: scope.Managed()}
+	g.Facts.TemplateUser = assess.TemplateUser{ID: runner.Key.ID(), Managed: scope.Managed()}
 	return err
 }
 
-// supplyEvicted lists the Pods of an Argo Rollout. They also stand for its revision and the state of its restart.
-func (g *Gathering) supplyEvicted(ctx context.Context) error {
-	evidence := &g.Facts.Evidence
-	if !evidence.PodsRead {
-		if err := g.supplyPods(ctx, false); err != nil {
-			return err
-		}
-	}
+// readEviction adds what the listed Pods show of an Argo Rollout. They also stand for its revision and the state of its restart.
+func (g *Gathering) readEviction(ctx context.Context) error {
 	evicted, err := g.inspection.Evicted(ctx, g.Now())
 	if err != nil {
 		return err
@@ -48,6 +42,6 @@ func (g *Gathering) supplyEvicted(ctx context.Context) error {
 		return err
 	}
 	slices.SortFunc(evicted.Eviction.Budgets, func(a, b disruption.Budget) int { return strings.Compare(a.Name, b.Name) })
-	evidence.Rollout, evidence.Revision, evidence.RevisionRead, g.Facts.Eviction = evicted.State, evicted.Revision, true, &evicted.Eviction
+	g.Facts.Rollout, g.Facts.Revision, g.Facts.Eviction = evicted.State, evicted.Revision, &evicted.Eviction
 	return nil
 }

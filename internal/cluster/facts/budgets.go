@@ -48,12 +48,12 @@ func (g *Gathering) AskBudgets(ctx context.Context) (err error) {
 // supplyBudgetPods lists the Pods of each budget that may have no room.
 func (g *Gathering) supplyBudgetPods(ctx context.Context) (err error) {
 	for i := range g.Facts.Budgets.Selecting {
-		if budget := &g.Facts.Budgets.Selecting[i]; budget.Doubtful(g.Facts.Evidence.Rollout) {
+		if budget := &g.Facts.Budgets.Selecting[i]; budget.Doubtful(g.Facts.Rollout) {
 			if budget.Pods, err = g.inspection.PodsUnder(ctx, *budget); err != nil {
 				return err
 			}
 		}
 	}
-	g.Facts.Budgets.PodsRead = true
+	g.Facts.Budgets.Counted = true
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // Owners knows what Argo CD and Flux say about workloads.
@@ -31,14 +32,15 @@ type Gatherer struct {
 	Mounts Mounts
 	// Now is the API server's time.
 	Now func() time.Time
-	// Local is the clock of the sightings. Only gatherings that use ForRequest need it.
+	// Local is the clock of the sightings. Only gatherings with a Sighting need it.
 	Local clock.PassiveClock
 	// Since is when this process started. A workload created later may have taken over older Pods. Earlier workloads are assumed not
 	// to have, since checking would cost a request for each workload of the cluster.
 	Since time.Time
 }
 
-// Gathering collects the facts of one decision: the cheap ones first, the others when the decision asks for them.
+// Gathering collects the facts of one decision. What caches know and what runs under the workload comes first. Facts about other objects
+// follow when the decision asks for them.
 type Gathering struct {
 	*Gatherer
 	// Workload as it was last read.
@@ -48,18 +50,19 @@ type Gathering struct {
 	// Sighting and Notes may be set before the first facts are gathered.
 	Sighting Sighting
 	Notes    Notes
-	// Request is the status of the workload's request, nil for none. ForRequest sets it.
+	// Request is the status of the workload's request, nil for none.
 	Request *v1alpha1.KickRequestStatus
 	// ExpectsUntil is when AskPeers stops expecting a rotation to reach a peer, zero if it expects none.
 	ExpectsUntil time.Time
 
-	// trustsCache is true if a restart can be decided on the cached workload. The stamp is then bound to the cached version.
-	trustsCache bool
-	inspection  *workload.Inspection
-	mounted     mounted
+	inspection *workload.Inspection
+	mounted    mounted
+	// listedAt is when the Pods were listed. reused is true if an earlier gathering did that.
+	listedAt time.Time
+	reused   bool
 }
 
-// Begin starts a gathering. Refresh or ForRequest has to follow.
+// Begin starts a gathering. Gather or Refresh has to follow.
 func (g *Gatherer) Begin(target *workload.Workload) *Gathering {
 	return &Gathering{Gatherer: g, Workload: target}
 }
@@ -72,111 +75,73 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 	if g.Facts.Scope, err = g.Scopes.Of(ctx, g.Workload); err != nil {
 		return err
 	}
-	created := g.Workload.Object().GetCreationTimestamp().Time
 	g.Facts.Namespace, g.Facts.Stamp, g.Facts.Owner = g.Workload.Key.Namespace, g.Workload.Stamp(), g.Workload.Owner()
-	g.Facts.Peers, g.Facts.Budgets.PodsRead, g.Facts.ProgressedAt = nil, false, time.Time{}
+	g.Facts.CreatedAt, g.Facts.Rollout = g.Workload.Object().GetCreationTimestamp().Time, g.Workload.Rollout()
+	g.Facts.Preceding, g.Facts.Checked = freshness.Changes{}, freshness.Coverage{Changes: g.Notes.checked}
+	if g.Facts.CreatedAt.Before(g.Since) {
+		g.Facts.Checked.Through = g.Facts.CreatedAt
+	}
 	if g.Sighting.shows(g.Workload) {
 		g.Facts.ProgressedAt = g.Now().Add(-g.Local.Since(g.Sighting.progressedAt))
-	}
-	g.Facts.Evidence = freshness.Evidence{CreatedAt: created, Rollout: g.Workload.Rollout(), Preceding: freshness.Changes{}}
-	g.Facts.Evidence.Earlier = g.Notes.earlier(g.Workload.Version())
-	if created.Before(g.Since) {
-		g.Facts.Evidence.NoneOlder = created
-	}
-	if g.Notes.revision != nil && g.Notes.generation == g.Workload.Generation() {
-		g.Facts.Evidence.Revision, g.Facts.Evidence.RevisionRead = g.Notes.revision, true
 	}
 	g.inspection = g.Scopes.Workloads.Inspect(g.Workload)
 	if err := g.observeSources(ctx); err != nil {
 		return err
 	}
-	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx))
+	return cmp.Or(g.observeSynced(ctx), g.observeMounts(ctx), g.AskTemplateUser(ctx))
 }
 
-// ForRequest is Refresh for a decision that may lead to a stamp.
-func (g *Gathering) ForRequest(ctx context.Context, present *v1alpha1.KickRequest) error {
-	g.Request = &present.Status
+// Gather takes the facts that every decision starts from. The request is nil if the workload has none.
+func (g *Gathering) Gather(ctx context.Context, present *v1alpha1.KickRequest) error {
+	if present != nil {
+		g.Request, g.Facts.RequestGeneration = &present.Status, present.Generation
+		g.Facts.Manual, g.Facts.Proceed, g.Facts.Target = present.Spec.Manual, present.Spec.Proceed, g.Workload.Key.ID().String()
+	}
 	if err := g.Refresh(ctx); err != nil {
 		return err
 	}
-	g.AskOwners(ctx)
-	g.Facts.RequestGeneration, g.Facts.Manual = present.Generation, present.Spec.Manual
-	if g.Facts.Proceed = present.Spec.Proceed; g.Facts.Proceed != nil {
-		g.Facts.Target = g.Workload.Key.ID().String()
+	if present != nil {
+		g.AskOwners(ctx)
+		if err := cmp.Or(g.AskRelease(ctx), g.AskBudgets(ctx)); err != nil {
+			return err
+		}
 	}
-	// The caches of GitOps objects are not in step with the cache of workloads.
-	g.trustsCache = !assess.Unsettled(&present.Status, g.Workload.Stamp()) && len(g.Facts.Scope.Providers()) == 0
-	evidence := &g.Facts.Evidence
-	if rested := g.rested(); rested > 0 && evidence.Rollout.Complete && evidence.Rollout.Available {
-		evidence.RunsSince = g.Now().Add(-rested)
-	}
-	return cmp.Or(g.AskRunner(ctx), g.AskRelease(ctx), g.AskBudgets(ctx))
+	return g.takeSnapshot(ctx)
 }
-
-// rested is how long the workload has been at rest, zero or less if it is not or the cache cannot tell.
-func (g *Gathering) rested() time.Duration {
-	if !g.trustsCache {
-		return 0
-	}
-	return g.Sighting.rest(g.Workload, g.Local.Now()) - restedAfter
-}
-
-// still reports whether the Pods have been the same for so long that a lagging list shows them.
-func (g *Gathering) still() bool { return g.rested() > 0 }
 
 // Supply reads a fact that the decision lacks. The caller answers NeedRoom and NeedPeers itself.
-func (g *Gathering) Supply(ctx context.Context, need assess.Need) (err error) {
-	evidence := &g.Facts.Evidence
-	if evidence.Rollout.Evicts && (need == assess.NeedRevision || need == assess.NeedPods) {
-		return g.supplyEvicted(ctx)
-	}
+func (g *Gathering) Supply(ctx context.Context, need assess.Need) error {
 	switch need {
 	case assess.NeedLive:
-		err = g.supplyLive(ctx)
-	case assess.NeedRevision:
-		evidence.Revision, err = g.inspection.Revision(ctx)
-		evidence.RevisionRead = err == nil
-		g.Notes.generation, g.Notes.revision = g.Workload.Generation(), evidence.Revision
-	case assess.NeedPods:
-		// A lagging list is quicker and can show that a Pod is stale. The decision asks again before it calls all Pods fresh.
-		err = g.supplyPods(ctx, !evidence.PodsRead && g.still())
-	case assess.NeedStragglers:
-		g.Facts.Stragglers, err = g.inspection.Stragglers(ctx, evidence.Revision)
+		return g.supplyLive(ctx)
 	case assess.NeedObstacle:
-		g.Facts.Obstacle.Text, err = g.inspection.Obstacle(ctx, g.Now())
-		g.Facts.Obstacle.Asked = err == nil
+		return g.supplyObstacle(ctx)
 	case assess.NeedBudgetPods:
-		err = g.supplyBudgetPods(ctx)
+		return g.supplyBudgetPods(ctx)
 	case assess.NeedHooks:
-		err = g.supplyHooks(ctx)
+		return g.supplyHooks(ctx)
 	case assess.NeedKeys:
-		err = g.supplyKeys(ctx)
+		return g.supplyKeys(ctx)
 	case assess.NeedNothing, assess.NeedRoom, assess.NeedPeers:
 	}
-	return err
+	return nil
 }
 
-// supplyPods lists the Pods, from the API server's cache if late is true.
-func (g *Gathering) supplyPods(ctx context.Context, late bool) (err error) {
-	evidence, list := &g.Facts.Evidence, g.inspection.Pods
-	if evidence.PodsLate = late; late {
-		list = g.inspection.LatePods
+func (g *Gathering) supplyObstacle(ctx context.Context) (err error) {
+	if g.Facts.Stragglers, err = g.inspection.Stragglers(ctx, g.Facts.Revision); err != nil {
+		return err
 	}
-	evidence.Pods, err = list(ctx)
-	evidence.Pods = freshness.Declaring(evidence.Pods, g.Facts.References)
-	evidence.PodsRead, g.mounted.pods = err == nil, g.inspection.Listed
-	g.judgeMounts()
+	g.Facts.Obstacle.Text, err = g.inspection.Obstacle(ctx, g.Now())
+	g.Facts.Obstacle.Asked = err == nil
 	return err
 }
 
-// PodsVersion is the version of the last list of Pods, from which a watch can go on.
-func (g *Gathering) PodsVersion() string { return g.inspection.PodsVersion }
-
-// supplyLive reads the workload and its owner from the API server, unless the cache will do. Evidence about the cached workload
-// stays valid if the spec is the same.
+// supplyLive reads the workload and its GitOps owner from the API server. The cache will do for a first stamp, which is bound to the
+// cached version, unless the decision also depends on GitOps objects: their caches are not in step with that of workloads.
 func (g *Gathering) supplyLive(ctx context.Context) error {
 	g.Facts.Live = true
-	if g.trustsCache {
+	asksOwner := len(g.Facts.Scope.Providers()) > 0
+	if !asksOwner && !assess.Unsettled(g.Request, g.Workload.Stamp()) {
 		return nil
 	}
 	live, err := g.Scopes.Workloads.Read(ctx, g.Workload.Key)
@@ -186,28 +151,28 @@ func (g *Gathering) supplyLive(ctx context.Context) error {
 	if live == nil || live.UID() != g.Workload.UID() {
 		return fmt.Errorf("read workload %s: %w", g.Workload.Key, workload.ErrMoved)
 	}
-	sameSpec, evidence := g.Workload.Generation() == live.Generation(), g.Facts.Evidence
-	if g.Workload.Version() != live.Version() {
-		evidence.Earlier = freshness.Finding{} // The stale Pod may be gone.
-	}
-	g.Workload, g.Facts.Writes, g.Facts.Hazard = live, live.Writes(), live.Manifest().Hazard()
-	if err := g.Refresh(ctx); err != nil {
-		return err
-	}
-	if sameSpec && !evidence.Rollout.Evicts {
-		if anew := g.Facts.Evidence; anew.PodsRead { // The rotations were judged on these Pods.
-			evidence.Pods, evidence.PodsRead, evidence.PodsLate = anew.Pods, true, false
+	moved := live.Version() != g.Workload.Version()
+	if g.Workload = live; moved {
+		if err := g.startOver(ctx); err != nil {
+			return err
 		}
-		evidence.Rollout, evidence.Pods = live.Rollout(), freshness.Declaring(evidence.Pods, g.Facts.References)
-		g.Facts.Evidence = evidence
-	} else {
-		g.Facts.Stragglers = nil
 	}
-	g.AskOwners(ctx)
+	g.Facts.Writes, g.Facts.Hazard = live.Writes(), live.Manifest().Hazard()
 	if len(g.Facts.Scope.Providers()) > 0 {
 		g.Facts.Owners, err = g.Owners.Live(ctx, g.Facts.Owners)
 	}
 	return err
+}
+
+// startOver gathers the facts again for a newer version of the workload.
+func (g *Gathering) startOver(ctx context.Context) error {
+	g.Facts.Peers, g.Facts.Budgets.Counted, g.Facts.Obstacle = nil, false, assess.Obstacle{}
+	g.Facts.Stragglers, g.Facts.ProgressedAt = rollout.Stragglers{}, time.Time{}
+	if err := g.Refresh(ctx); err != nil {
+		return err
+	}
+	g.AskOwners(ctx)
+	return g.ReadSnapshot(ctx)
 }
 
 // AskOwners takes the facts from the caches of GitOps objects, if a policy asks for them.

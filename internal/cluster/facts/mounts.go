@@ -26,8 +26,6 @@ type Mounts interface {
 type mounted struct {
 	classes []deps.Reference
 	report  csi.Report
-	// pods are the last list of Pods.
-	pods []corev1.Pod
 }
 
 // followed returns the classes whose rotations restart a workload.
@@ -38,7 +36,7 @@ func followed(w *workload.Workload, scope policy.Scope) []deps.Reference {
 	return slices.DeleteFunc(w.Classes(), func(class deps.Reference) bool { return !scope.FollowsClass(class.Name) })
 }
 
-// observeMounts takes the statuses of the classes. Only the Pods tell whose a status is, so a rotation or a request costs a list.
+// observeMounts takes the statuses of the classes.
 func (g *Gathering) observeMounts(ctx context.Context) (err error) {
 	m := &g.mounted
 	if m.classes, g.Facts.Mounts = followed(g.Workload, g.Facts.Scope), nil; len(m.classes) == 0 {
@@ -48,20 +46,25 @@ func (g *Gathering) observeMounts(ctx context.Context) (err error) {
 		return err
 	}
 	g.Facts.References = slices.Concat(g.Facts.References, m.classes)
-	if m.pods = nil; g.Request != nil || m.report.Rotated(m.classes) {
-		return g.supplyPods(ctx, false)
-	}
-	g.judgeMounts()
+	g.checkMounts()
 	return nil
 }
 
-// judgeMounts enters the rotations among the changes, and marks the Pods that they concern.
-func (g *Gathering) judgeMounts() {
-	m, evidence := &g.mounted, &g.Facts.Evidence
+// rotationsNeedPods reports whether the changes of the workload depend on its Pods. Only the Pods tell whose a status of the driver is.
+func (g *Gathering) rotationsNeedPods() bool {
+	if len(g.mounted.classes) == 0 {
+		return false
+	}
+	return g.Request != nil || g.mounted.report.Rotated(g.mounted.classes)
+}
+
+// checkMounts enters the rotations among the changes, and marks the Pods that they concern.
+func (g *Gathering) checkMounts() {
+	m, pods := &g.mounted, g.inspection.Listed
 	g.Facts.Mounts = nil
 	for _, class := range m.classes {
-		found := csi.Judge(class, mounting(g.Workload, m.pods, g.Request), m.report)
-		g.Facts.Mounts, evidence.Pods = append(g.Facts.Mounts, found), found.Mark(evidence.Pods, m.pods)
+		found := csi.Judge(class, mounting(g.Workload, pods, g.Request), m.report)
+		g.Facts.Mounts, g.Facts.Pods = append(g.Facts.Mounts, found), found.Mark(g.Facts.Pods, pods)
 		if delete(g.Facts.Changes, class.Source); !found.ChangedAt.IsZero() {
 			g.Facts.Changes[class.Source] = found.ChangedAt
 		}
@@ -129,7 +132,7 @@ func (g *Gathering) sharedClass(ctx context.Context, own csi.Finding, around *ne
 // datePeer gives a peer its own date of a rotation.
 func (g *Gathering) datePeer(ctx context.Context, own csi.Finding, w *workload.Workload, peer *canary.Consumer) error {
 	inspection := g.Scopes.Workloads.Inspect(w)
-	if _, err := inspection.Pods(ctx); err != nil {
+	if err := inspection.ListPods(ctx); err != nil {
 		return err
 	}
 	var request *v1alpha1.KickRequestStatus

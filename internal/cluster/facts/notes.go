@@ -20,9 +20,9 @@ type Notes struct {
 	// revision belongs to the generation for good.
 	generation int64
 	revision   *rollout.Revision
-	// finding is the last judgement of the Pods, made at this version of the workload.
-	version string
-	finding freshness.Finding
+	kept       *keptPods
+	// checked are the changes that the Pods were found to have.
+	checked freshness.Changes
 	unread  map[deps.Source]unread
 }
 
@@ -48,19 +48,4 @@ func (n *Notes) awaitsRead(name deps.Source, shown, recorded string, now time.Ti
 	}
 	n.unread[name] = unread{version: shown, met: now}
 	return true
-}
-
-// Note keeps a judgement of the Pods. A request then waits at a closed gate, and a fresh workload rests, without a list of Pods.
-func (g *Gathering) Note(finding freshness.Finding) {
-	if len(finding.Asked) > 0 {
-		g.Notes.version, g.Notes.finding = g.Workload.Version(), finding
-	}
-}
-
-// earlier returns the last judgement of the Pods, as far as it still holds. Stale Pods may go whenever the workload changes.
-func (n *Notes) earlier(version string) freshness.Finding {
-	if len(n.finding.Lacked) > 0 && n.version != version {
-		return freshness.Finding{}
-	}
-	return n.finding
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
 func TestARestartWaitsForTheVersionThatItMetFirst(t *testing.T) {
@@ -39,15 +38,5 @@ func TestARestartWaitsForTheVersionThatItMetFirst(t *testing.T) {
 				t.Error("the restart does not wait for another source")
 			}
 		})
-	}
-}
-
-func TestOnlyAFindingOfFreshPodsOutlastsAChangeOfTheWorkload(t *testing.T) {
-	changes := freshness.Changes{{Name: "db"}: time.Unix(1, 0)}
-	for _, finding := range []freshness.Finding{{Asked: changes}, {Asked: changes, Lacked: changes}} {
-		notes := Notes{version: "7", finding: finding}
-		if len(notes.earlier("7").Asked) == 0 || (len(notes.earlier("8").Asked) > 0) != (finding.Lacked == nil) {
-			t.Errorf("%+v is kept as %+v", finding, notes.earlier("8"))
-		}
 	}
 }

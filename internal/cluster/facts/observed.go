@@ -43,7 +43,7 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record) {
 	observed, name := &g.Facts.Observed, reference.Source
 	if record == nil {
-		observed.Unobserved = true
+		observed.Unobserved = append(observed.Unobserved, fmt.Sprintf("the %s %s", name.Kind, name.Name))
 		return
 	}
 	if g.Notes.awaitsRead(name, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
@@ -60,7 +60,7 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 	reading.addTo(observed)
 	observed.Keys[name], observed.Writers[name], observed.Renewals[name] = keys, source.Writers(metadata), record.Renewals(reference)
 	if g.Sighting.follows(record.ResourceVersion, g.Workload) {
-		g.Facts.Evidence.Preceding[name] = reading.ChangedAt
+		g.Facts.Preceding[name] = reading.ChangedAt
 	}
 }
 

@@ -9,20 +9,14 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// restedAfter is how long a workload has to stay unchanged to be at rest. The cache of an API server lags far less.
-const restedAfter = 5 * time.Second
-
-// Sighting is the last version of a workload that a watch showed. Pods that come, go or get ready change the status of their
-// workload, so a workload at rest has the same Pods in a list that lags a moment. The zero value knows nothing.
+// Sighting is what the watch has shown of a workload up to its last version. The zero value knows nothing.
 type Sighting struct {
-	version string
-	// at is when the watch showed the version, by the local clock.
-	at       time.Time
+	version  string
 	template string
 	// unseenAt is the last version at which the workload's controller had not seen the template, empty if the watch showed none. All
 	// Pods of the template were created later.
 	unseenAt string
-	// furthest is how far the rollout of this generation has come, and progressedAt when the watch showed its last step.
+	// furthest is how far the rollout of this generation has come, and progressedAt when the watch showed its last step, by the local clock.
 	generation   int64
 	furthest     rollout.Progress
 	progressedAt time.Time
@@ -33,7 +27,7 @@ func (s Sighting) Next(w *workload.Workload, now time.Time) Sighting {
 	if s.version == w.Version() {
 		return s
 	}
-	next := Sighting{version: w.Version(), at: now, template: w.Template()}
+	next := Sighting{version: w.Version(), template: w.Template()}
 	switch {
 	case w.Unseen() && (s.template != next.template || s.unseenAt == s.version):
 		next.unseenAt = next.version
@@ -66,12 +60,4 @@ func (s Sighting) follows(version string, w *workload.Workload) bool {
 	}
 	order, err := resourceversion.CompareResourceVersion(version, s.unseenAt)
 	return err == nil && order < 0
-}
-
-// rest is how long the workload is known to have had its version.
-func (s Sighting) rest(w *workload.Workload, now time.Time) time.Duration {
-	if !s.shows(w) {
-		return 0
-	}
-	return now.Sub(s.at)
 }

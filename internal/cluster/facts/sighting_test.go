@@ -8,41 +8,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
-
-func TestAWorkloadIsAtRestSomeTimeAfterItsLastMove(t *testing.T) {
-	clock := clocktesting.NewFakeClock(time.Now())
-	at := func(version string) *workload.Workload {
-		w := deployment(t, "web", "1", 4)
-		w.Object().SetResourceVersion(version)
-		return w
-	}
-	var seen Sighting
-	steps := []struct {
-		name   string
-		do     func()
-		judged string
-		rested bool
-	}{
-		{"nothing is known of it", func() {}, "7", false},
-		{"it was seen just now", func() { seen = seen.Next(at("7"), clock.Now()) }, "7", false},
-		{"it has not moved for a while", func() { clock.Step(restedAfter) }, "7", true},
-		{"the cache shows a move that nobody told of yet", func() {}, "8", false},
-		{"it is told of again and has not moved", func() { seen = seen.Next(at("7"), clock.Now()) }, "7", true},
-		{"it has moved", func() { seen = seen.Next(at("8"), clock.Now()) }, "8", false},
-		{"it has almost rested", func() { clock.Step(restedAfter - 1) }, "8", false},
-		{"it has rested", func() { clock.Step(1) }, "8", true},
-	}
-	for _, step := range steps {
-		step.do()
-		if got := seen.rest(at(step.judged), clock.Now()) >= restedAfter; got != step.rested {
-			t.Errorf("%s: at rest %v, want %v", step.name, got, step.rested)
-		}
-	}
-}
 
 // Dates do not tell whether a change came before the template that was written in the same second.
 func TestASourcePrecedesTheTemplateThatTheControllerHadNotSeenYet(t *testing.T) {

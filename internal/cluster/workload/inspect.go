@@ -12,7 +12,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/disruption"
-	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -25,7 +24,7 @@ type Inspection struct {
 	listed      bool
 	// PodsVersion is the version of the last list of the workload's Pods.
 	PodsVersion string
-	// Listed are the Pods behind the last answer of Pods or LatePods.
+	// Listed are the Pods of the workload, as ListPods has found them.
 	Listed []corev1.Pod
 }
 
@@ -59,7 +58,7 @@ func (i *Inspection) Revision(ctx context.Context) (*rollout.Revision, error) {
 	return found(rollout.DaemonSetRevision(w.object, revisions.Items))
 }
 
-// unchanged reports whether the workload still has the judged spec. For a kind whose newest revision counts as current, a
+// unchanged reports whether the workload still has the same spec. For a kind whose newest revision counts as current, a
 // lagging cache would otherwise pair an old template with a new revision.
 func (i *Inspection) unchanged(ctx context.Context) (bool, error) {
 	present := i.workload.kind.object()
@@ -77,30 +76,23 @@ func found(revision rollout.Revision, ok bool) (*rollout.Revision, error) {
 	return &revision, nil
 }
 
-// Pods returns the Pods that the workload owns and that run something, or are going to.
-func (i *Inspection) Pods(ctx context.Context) ([]freshness.Pod, error) { return i.pods(ctx) }
-
-// LatePods is Pods from the API server's cache, which may lag a moment. It is faster: for a consistent list the API server
-// waits for a progress report from etcd, which it requests at most ten times a second.
-//
-// Source: https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions, "Any".
-func (i *Inspection) LatePods(ctx context.Context) ([]freshness.Pod, error) {
-	return i.pods(ctx, &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
-}
-
-func (i *Inspection) pods(ctx context.Context, options ...client.ListOption) ([]freshness.Pod, error) {
-	owned, err := i.owned(ctx, options...)
-	if err != nil {
-		return nil, err
+// ListPods lists the Pods that belong to the workload. Stragglers, Obstacle and Evicted go by that list.
+func (i *Inspection) ListPods(ctx context.Context) error {
+	var list corev1.PodList
+	if err := i.list(ctx, &list); err != nil {
+		return err
 	}
-	i.Listed = owned
-	var pods []freshness.Pod
-	for j := range owned {
-		if pod, runs := freshness.PodOf(&owned[j]); runs {
-			pods = append(pods, pod)
+	i.PodsVersion, i.Listed = list.ResourceVersion, list.Items[:0]
+	for j := range list.Items {
+		mine, err := i.owns(ctx, &list.Items[j])
+		if err != nil {
+			return err
+		}
+		if mine {
+			i.Listed = append(i.Listed, list.Items[j])
 		}
 	}
-	return pods, nil
+	return nil
 }
 
 // PodsUnder lists the Pods that a budget selects, except those that are shutting down.
@@ -121,26 +113,6 @@ func (i *Inspection) PodsUnder(ctx context.Context, budget disruption.Budget) ([
 		}
 	}
 	return pods, nil
-}
-
-// owned lists the Pods that belong to the workload.
-func (i *Inspection) owned(ctx context.Context, options ...client.ListOption) ([]corev1.Pod, error) {
-	var list corev1.PodList
-	if err := i.list(ctx, &list, options...); err != nil {
-		return nil, err
-	}
-	i.PodsVersion = list.ResourceVersion
-	owned := list.Items[:0]
-	for j := range list.Items {
-		mine, err := i.owns(ctx, &list.Items[j])
-		if err != nil {
-			return nil, err
-		}
-		if mine {
-			owned = append(owned, list.Items[j])
-		}
-	}
-	return owned, nil
 }
 
 // owns reports whether a Pod belongs to the workload. It lists ReplicaSets only if the name of the Pod's ReplicaSet does not
@@ -179,13 +151,12 @@ func (i *Inspection) listReplicaSets(ctx context.Context) error {
 }
 
 // list reads the objects that the workload's selector matches.
-func (i *Inspection) list(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+func (i *Inspection) list(ctx context.Context, list client.ObjectList) error {
 	selector, err := metav1.LabelSelectorAsSelector(i.workload.selector)
 	if err != nil {
 		return fmt.Errorf("parse the selector of workload %s: %w", i.workload.Key, err)
 	}
-	options = append(options, client.InNamespace(i.workload.Key.Namespace), client.MatchingLabelsSelector{Selector: selector})
-	err = i.live.List(ctx, list, options...)
+	err = i.live.List(ctx, list, client.InNamespace(i.workload.Key.Namespace), client.MatchingLabelsSelector{Selector: selector})
 	if err != nil {
 		return fmt.Errorf("list %T of workload %s: %w", list, i.workload.Key, err)
 	}

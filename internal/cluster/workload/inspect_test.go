@@ -53,11 +53,11 @@ func TestReplicaSetsAreListedOnlyIfNamesDoNotShowTheOwner(t *testing.T) {
 				}},
 			)
 			w, _ := workload.Of(deployment)
-			pods, err := (&workload.Client{Live: live}).Inspect(w).Pods(t.Context())
-			if err != nil {
+			inspection := (&workload.Client{Live: live}).Inspect(w)
+			if err := inspection.ListPods(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if len(pods) != tc.owned || lists != tc.list {
+			if pods := inspection.Listed; len(pods) != tc.owned || lists != tc.list {
 				t.Errorf("%d Pods after %d lists of ReplicaSets, want %d after %d", len(pods), lists, tc.owned, tc.list)
 			}
 		})

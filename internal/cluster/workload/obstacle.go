@@ -19,12 +19,9 @@ import (
 
 // Obstacle says why the workload's rollout does not complete, empty if it finds no cause.
 func (i *Inspection) Obstacle(ctx context.Context, now time.Time) (string, error) {
-	var evidence obstacle.Evidence
+	evidence := obstacle.Evidence{Pods: i.Listed}
 	var err error
 	if evidence.Refusal, err = i.refusal(ctx); err != nil {
-		return "", err
-	}
-	if evidence.Pods, err = i.owned(ctx); err != nil {
 		return "", err
 	}
 	if silent := obstacle.Silent(evidence, now); silent != nil {

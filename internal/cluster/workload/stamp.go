@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"time"
 
 	"github.com/go-logr/logr"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -92,7 +91,7 @@ func sameForDecision(judged, current *Workload) bool {
 // progress is the state of a rollout without its descriptive fields.
 func progress(w *Workload) rollout.State {
 	state := w.Rollout()
-	state.RevisedBy, state.Message = time.Time{}, ""
+	state.Message = ""
 	return state
 }
 

@@ -14,19 +14,12 @@ import (
 // A rollout that stands still may wait for a node that is down.
 // +kubebuilder:rbac:groups="",resources=nodes,verbs=get
 
-// Stragglers finds out what the rollout of the present revision waits for.
-func (i *Inspection) Stragglers(ctx context.Context, present *rollout.Revision) (*rollout.Stragglers, error) {
-	pods, err := i.owned(ctx)
-	if err != nil {
-		return nil, err
-	}
-	down, unseen, err := i.down(ctx, rollout.Suspects(pods))
-	if err != nil {
-		return nil, err
-	}
-	found := i.workload.Rollout().Stragglers(pods, present, down)
+// Stragglers finds out what the rollout of the current revision waits for. It reads the nodes of the Pods that are not ready.
+func (i *Inspection) Stragglers(ctx context.Context, current *rollout.Revision) (rollout.Stragglers, error) {
+	down, unseen, err := i.down(ctx, rollout.Suspects(i.Listed))
+	found := i.workload.Rollout().Stragglers(i.Listed, current, down)
 	found.Unseen = unseen
-	return &found, nil
+	return found, err
 }
 
 // down reports which of the nodes are not ready. If KICK may not read nodes, unseen says why.

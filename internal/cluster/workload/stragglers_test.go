@@ -63,7 +63,11 @@ func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 					return c.Get(ctx, key, object, options...)
 				}})
 			w, _ := workload.Of(set)
-			found, err := (&workload.Client{Live: live, Namespaced: tc.namespaced}).Inspect(w).Stragglers(t.Context(), &rollout.Revision{Name: "log-1"})
+			inspection := (&workload.Client{Live: live, Namespaced: tc.namespaced}).Inspect(w)
+			if err := inspection.ListPods(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			found, err := inspection.Stragglers(t.Context(), &rollout.Revision{Name: "log-1"})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -24,7 +24,7 @@ const unobserved = "the controller of Argo Rollouts has not seen the present spe
 func (r *Rollout) State() rollout.State {
 	desired, available := r.counts()
 	state := rollout.State{
-		Evicts: true, Unlisted: true, Replicas: ptr.Deref(r.Spec.Replicas, 1), Available: available > 0,
+		Evicts: true, Replicas: ptr.Deref(r.Spec.Replicas, 1), Available: available > 0,
 		Keeps: max(0, desired-r.allowance()), Missing: max(0, desired-available),
 	}
 	state.Progress = rollout.Progress{Replaced: desired, Available: available}
@@ -46,7 +46,7 @@ func (r *Rollout) StateWith(pods []corev1.Pod, now time.Time) rollout.State {
 		bound = time.Time{} // Somebody has scheduled a restart. It brings nothing yet.
 	}
 	var old []string
-	state.Unlisted, state.EvictsBefore, state.Progress = false, bound, rollout.Progress{}
+	state.EvictsBefore, state.Progress = bound, rollout.Progress{}
 	ready := int32(0)
 	for _, pod := range staying(pods) {
 		up := int32(0)

@@ -4,16 +4,17 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// Adoption says what KICK takes on trust. It is empty unless the policies have adoption: Trust.
+// Adoption says what KICK assumes without a proof. It is empty unless the policies have adoption: Trust.
 type Adoption struct {
-	// At is when KICK met the workload. The request remembers that, and so it stays for as long as the trust does.
+	// At is when KICK first saw the workload. The request records that, and so it stays for as long as the policies have Trust.
 	At time.Time
-	// Trusted are the changes that count as carried without a proof.
+	// Trusted are the changes that the Pods are assumed to have.
 	Trusted freshness.Changes
 }
 
@@ -26,25 +27,37 @@ func adoptionOf(s *subject) Adoption {
 	if !s.facts.Scope.Trusts() {
 		return Adoption{}
 	}
-	adoption := Adoption{At: metAt(s), Trusted: freshness.Changes{}}
-	covered, awaited := stored.Coverage(s.Restart).Changes, stored.Changes(s.status.Causes)
+	adoption := Adoption{At: adoptedAt(s), Trusted: freshness.Changes{}}
+	covered := stored.Coverage(s.Restart).Changes
 	for source, at := range s.Changes {
-		// A first sight counts if it shows a new source, or a source that the request knew before its record was lost.
-		debut, known := s.facts.Debuts[source], !covered[source].IsZero() || !awaited[source].IsZero()
-		unmet := !s.facts.FirstSights[source].IsZero() && (debut == nil || !debut.Source) && !known
-		// The write that marks a source for a search may bring new content too, and Reloader restarts for that.
-		unmet = unmet && !s.facts.Scope.Searches(source)
-		restarted := s.Stamp != Undecided && !at.After(covered[source])
-		if !restarted && (unmet || !at.After(adoption.At)) {
+		if s.Stamp != NoStamp && !at.After(covered[source]) {
+			continue // A restart delivers this change.
+		}
+		if !at.After(adoption.At) || trustsFirstRead(s, source) {
 			adoption.Trusted[source] = at
 		}
 	}
 	return adoption
 }
 
-// metAt returns when KICK met the workload: now, if that is not on record. If the trust comes while a request is open, the request still
-// delivers the changes that KICK has seen happen.
-func metAt(s *subject) time.Time {
+// trustsFirstRead reports whether the last change of a source is only the timestamp of content that KICK found there.
+func trustsFirstRead(s *subject, source deps.Source) bool {
+	known := stored.Changes(s.status.Causes).And(stored.Coverage(s.Restart).Changes)
+	switch debut := s.facts.Debuts[source]; {
+	case s.facts.FirstSights[source].IsZero():
+		return false
+	case debut != nil && debut.Source:
+		return false // The source is new.
+	case !known[source].IsZero():
+		return false // The request knew the source before its ledger record was lost.
+	default:
+		return !s.facts.Scope.Searches(source) // The write that marks a source for Reloader's search may bring new content too.
+	}
+}
+
+// adoptedAt returns when KICK first saw the workload: now, if that is not on record. If Trust is set while a request is open, the request
+// still delivers the changes that KICK has seen happen.
+func adoptedAt(s *subject) time.Time {
 	if on := s.status.AdoptedAt; on != nil {
 		return on.Time
 	}

@@ -1,5 +1,5 @@
-// Package assess says what is the case with a workload and its request. It is the only judge of freshness, for the manager and the
-// plugin alike. It changes neither status nor facts, and asks only for the facts that the situation needs.
+// Package assess names the situation of a workload and its request, for the manager and the plugin alike. It checks the Pods once, and
+// all its answers are views of that result. It modifies neither status nor facts.
 package assess
 
 import (
@@ -22,26 +22,23 @@ const (
 	AtRest
 	// Failed: the request has failed, and nothing newer calls for another restart.
 	Failed
-	// FailureObsolete: the failure is older than the TTL, and the Pods carry the change by now.
+	// FailureObsolete: the failure is older than the TTL, and the Pods have the change by now.
 	FailureObsolete
 	// Unmanaged: no policy selects the workload.
 	Unmanaged
-	// Lent: another workload runs the template. Lending: the request says so already, or there is none.
-	Lent
-	Lending
+	// TemplateOnly: another workload runs the template, and the request has to end for that reason.
+	TemplateOnly
 	// Sourceless: the workload consumes no source that a policy covers.
 	Sourceless
-	// Adopted: KICK takes all changes on trust.
-	Adopted
 	// Unread: KICK has yet to read the sources for the first time.
 	Unread
-	// WithdrawnAfterFailure: a restart by hand was withdrawn, and the restart before it had failed.
+	// WithdrawnAfterFailure: a manual restart was withdrawn, and the restart before it had failed.
 	WithdrawnAfterFailure
 	// Stale: Pods lack changes that a restart would bring.
 	Stale
-	// Draining: the staying Pods carry the changes, and older ones shut down.
+	// Draining: the new Pods have the changes, and old Pods are terminating.
 	Draining
-	// Fresh: the Pods carry the changes, except as Assessment.Except says.
+	// Fresh: the Pods have the changes, except as Assessment.Except says.
 	Fresh
 	// Paused: Pods lack changes, and the Deployment is paused.
 	Paused
@@ -49,15 +46,15 @@ const (
 	OtherRollout
 	// OwnRollout: the workload controller replaces the Pods for KICK's stamp.
 	OwnRollout
-	// WishedMidway: a person has asked for another restart during KICK's own rollout.
-	WishedMidway
+	// ManualMidway: a person has asked for another restart during KICK's own rollout.
+	ManualMidway
 	// PausedMidway: the Deployment was paused during KICK's own rollout.
 	PausedMidway
 	// AwaitingReplacement: the stamp is on the template, and somebody else has to delete the Pods.
 	AwaitingReplacement
 	// Stalling: the evictions for KICK's stamp fail, and keep the controller of Argo Rollouts from all other work.
 	Stalling
-	// Stuck: KICK's own rollout makes no progress, and no newer change could cure it.
+	// Stuck: KICK's own rollout makes no progress, and no newer change could fix it.
 	Stuck
 	// StampRemoved: somebody has removed the stamp, and the pause before the next attempt runs.
 	StampRemoved
@@ -65,7 +62,7 @@ const (
 	RolledBack
 )
 
-// Assessment is all that is to be said of a workload at one moment. It must not be modified.
+// Assessment describes a workload at one moment. It must not be modified.
 type Assessment struct {
 	Situation Situation
 	// Need is the missing fact in the situation Unknown.
@@ -79,64 +76,63 @@ type Assessment struct {
 	Reopens freshness.Changes
 	// OpenSince is when the request was opened.
 	OpenSince time.Time
-	// Restart is the restart on record, as far as the template has shown it to be. Stamp says where its stamp is.
+	// Restart is the restart on record, corrected by what the template shows. Stamp says where its stamp is.
 	Restart *v1alpha1.Rollout
-	Stamp   Standing
-	// Rollout is the state of the present revision. It counts as complete if only Pods on silent nodes are missing, or Pods
-	// for which the restart is not to blame.
+	Stamp   StampState
+	// Rollout is the state of the current revision. It counts as complete if the only missing Pods are on nodes that are not ready, or
+	// were not taken down by the restart.
 	Rollout  rollout.State
 	Progress Progress
+	// TemplateUsedElsewhere is true if another workload runs the template. Sentence then names that workload.
+	TemplateUsedElsewhere bool
 
-	// Changes are those of the sources and the restart by hand, except the trusted ones. Restart does not cover the Open changes.
+	// Changes are those of the sources and the manual restart, except the trusted ones. Restart does not cover the Open changes.
 	Changes, Open freshness.Changes
 	Adoption      Adoption
-	// Wish is the restart by hand that is still to be made, nil for none. WithdrawnBy names the person who took one back.
-	Wish        *v1alpha1.ManualRestart
+	// Manual is the manual restart that is still to be made, nil for none. WithdrawnBy names the person who withdrew one.
+	Manual      *v1alpha1.ManualRestart
 	WithdrawnBy string
-	// Due describes the restart that is called for, in the situations Stale and WishedMidway.
+	// Due describes the restart that is needed, in the situations Stale and ManualMidway.
 	Due
 	// Ending, Except and Leaving describe the Pods in the situations Draining and Fresh, and wherever a request is over.
 	Ending  Ending
 	Except  Exceptions
 	Leaving Leaving
-	// Found is the judgement of the Pods, for Evidence.Earlier of later assessments.
-	Found freshness.Finding
+	// Checked are the changes that the Pods have for good, for Facts.Checked of later assessments.
+	Checked freshness.Changes
 
 	subject *subject
 }
 
-// Due is a restart that is called for.
+// Due is a restart that is needed.
 type Due struct {
-	// Brings are the changes that the restart would bring.
+	// Brings are the changes that the restart would deliver.
 	Brings freshness.Changes
-	// Recalled is true if an earlier finding says so. That is enough to keep waiting, but not to restart.
-	Recalled bool
-	// Urgent is true if Pods fail, since the change may be their cure.
+	// Urgent is true if Pods fail, since the change may fix them.
 	Urgent bool
-	// HoldsUpHelm is true if Helm works on the release and may be waiting for Pods that only the restart cures.
+	// HoldsUpHelm is true if Helm works on the release and may be waiting for Pods that only the restart fixes.
 	HoldsUpHelm bool
-	// Health is the state of the workload before the restart.
-	Health Health
-	// Certificate is the certificate that the stale Pods run on, where a wait can keep its renewal from them. Renews is true if the
-	// restart would bring a longer one. CertificateUnknown is true if only the Pods can tell, which is worth a list once a wait lasts.
-	Certificate                *v1alpha1.RunningCertificate
-	Renews, CertificateUnknown bool
+	// Health is the state of the workload before the restart. It is nil if the restart is responsible for every Pod.
+	Health *v1alpha1.Health
+	// Certificate is the certificate that the stale Pods run on, nil if no renewal waits. Renews is true if the restart would deliver
+	// a certificate that expires later.
+	Certificate *v1alpha1.RunningCertificate
+	Renews      bool
 }
 
-// Of assesses a workload. The status is nil if the workload has no request. A failure older than ttl is judged by its Pods.
+// Idle reports whether a workload can be assessed without its snapshot: its request has ended or is absent, and no change is new.
+func Idle(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) bool {
+	return idle(newSubject(status, facts, now))
+}
+
+// Of assesses a workload. The status is nil if the workload has no request. The facts must have the snapshot unless the workload is
+// Idle. A failure older than ttl ends once the Pods have its changes.
 func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now time.Time) Assessment {
 	s := newSubject(status, facts, now)
-	if a, is := lent(s); is {
-		return a
-	}
-	doubtful := (s.Stage.Executing() || s.Stage == stored.Failed) && mayBeBlameless(s)
+	s.results = freshness.Check(s.evidence(), s.Changes, s.andCovered(), s.Adoption.Trusted, stored.Wish(s.Manual))
 	switch {
-	case status != nil && s.evidence.Rollout.Failed && !s.evidence.RevisionRead:
-		return s.needs(NeedRevision) // It may be another template that has failed.
-	case doubtful && !s.evidence.RevisionRead:
-		return s.needs(NeedRevision)
-	case doubtful && facts.Stragglers == nil:
-		return s.needs(NeedStragglers)
+	case s.TemplateUsedElsewhere:
+		return templateOnly(s)
 	case s.Stage.Ended():
 		return ended(s, ttl)
 	default:
@@ -146,20 +142,20 @@ func Of(status *v1alpha1.KickRequestStatus, facts *Facts, ttl time.Duration, now
 
 // open assesses a request that has not ended.
 func open(s *subject) Assessment {
+	evicting := s.Stamp == OnTemplate && s.Rollout.Progress.Remaining > 0
+	onlyWithdrawn := s.WithdrawnBy != "" && len(s.Open) == 0
 	switch {
-	case s.Rollout.Unlisted:
-		return s.needs(NeedPods)
-	case s.Stamp == OnTemplate && s.Rollout.Progress.Remaining > 0 && s.facts.Eviction.Stalled() != "":
+	case evicting && s.facts.Eviction.Stalled() != "":
 		return s.issued().is(Stalling)
 	case s.followsOwnStamp():
 		return ownRollout(s.begun())
-	case s.WithdrawnBy != "" && len(s.Open) == 0 && s.lastFailed():
+	case onlyWithdrawn && s.lastFailed():
 		return s.is(WithdrawnAfterFailure)
 	case !s.Stage.Executing():
 		return unstamped(s)
 	case !s.facts.Live:
 		return s.needs(NeedLive) // The cache may not show the stamp yet.
-	case s.Stamp == Removed, s.Stamp == Replaced:
+	case s.Stamp.Gone():
 		return stampGone(s)
 	default:
 		return unstamped(s)
@@ -171,12 +167,8 @@ func unstamped(s *subject) Assessment {
 	switch {
 	case !s.facts.Scope.Managed():
 		return s.is(Unmanaged)
-	case len(s.Changes) == 0 && s.facts.Unobserved:
-		return s.is(Unread)
-	case len(s.Changes) == 0 && len(s.Adoption.Trusted) > 0:
-		return s.is(Adopted)
 	case len(s.Changes) == 0:
-		return s.is(Sourceless)
+		return withoutChanges(s)
 	case s.Rollout.Complete && s.Rollout.Releasing:
 		return unlessFresh(s, OtherRollout)
 	case s.Rollout.Complete:
@@ -185,5 +177,16 @@ func unstamped(s *subject) Assessment {
 		return unlessFresh(s, Paused)
 	default:
 		return otherRollout(s)
+	}
+}
+
+func withoutChanges(s *subject) Assessment {
+	switch {
+	case len(s.facts.Unobserved) > 0:
+		return s.is(Unread)
+	case len(s.Adoption.Trusted) > 0:
+		return upToDate(s, nil, NoRestartNeeded)
+	default:
+		return s.is(Sourceless)
 	}
 }

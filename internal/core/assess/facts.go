@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"strings"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -28,7 +29,7 @@ type Facts struct {
 	// References are the sources that the Pod template names.
 	References []deps.Reference
 	Observed
-	// Mounts are the judgements of the classes of the Secrets Store CSI driver. Changes and the Pods' fetches include their rotations.
+	// Mounts are the results for the classes of the Secrets Store CSI driver. Changes and the Pods' fetches include their rotations.
 	Mounts []csi.Finding
 	// Regressed holds the Secrets of that driver that have gone back to older content.
 	Regressed map[deps.Source]bool
@@ -43,8 +44,8 @@ type Facts struct {
 	// Release is the Helm release that owns the workload, where a policy waits for it. Its hooks are supplied for NeedHooks.
 	Release helm.Release
 
-	// Runner is the workload that runs this one's template.
-	Runner Runner
+	// TemplateUser is the workload that runs this one's template.
+	TemplateUser TemplateUser
 	// Eviction comes with the Pods of an Argo Rollout, and is nil for other kinds.
 	Eviction *argo.Eviction
 
@@ -67,10 +68,19 @@ type Facts struct {
 	Peers *canary.Peers
 	// Obstacle is supplied for NeedObstacle.
 	Obstacle Obstacle
-	// Stragglers are supplied for NeedStragglers.
-	Stragglers *rollout.Stragglers
-	// Evidence is what was read about rollout, revision and Pods.
-	Evidence freshness.Evidence
+
+	// CreatedAt is when the workload was created.
+	CreatedAt time.Time
+	// Rollout is the state of the current rollout.
+	Rollout rollout.State
+	// Snapshot holds the Pods and the current revision. It is empty for an Idle workload.
+	freshness.Snapshot
+	// Stragglers describes the Pods of an incomplete rollout. The state of their nodes comes with Obstacle.
+	Stragglers rollout.Stragglers
+	// Preceding are the changes that were written before the current template.
+	Preceding freshness.Changes
+	// Checked are the changes that need no further check while no request is open.
+	Checked freshness.Coverage
 
 	// Issued is the stamp that this process has written to the template, if any. It tells a stamp that was removed
 	// from one that was never written.
@@ -81,8 +91,16 @@ type Facts struct {
 }
 
 // Concerning returns the facts as they would be if only some changes had been made.
-func (f Facts) Concerning(observed Observed, wish *v1alpha1.ManualRestart) Facts {
-	f.Observed, f.Manual = observed, wish
+func (f Facts) Concerning(observed Observed, manual *v1alpha1.ManualRestart) Facts {
+	f.Observed, f.Manual = observed, manual
+	return f
+}
+
+// Restarted returns the facts right after KICK has written a stamp. The workload's controller has not seen it, so the Pods are the same.
+func (f Facts) Restarted(stamp string, now time.Time) Facts {
+	f.Stamp, f.Issued, f.IssuedAt, f.Denied = stamp, stamp, now, Denial{}
+	f.Rollout = rollout.State{OnDelete: f.Rollout.OnDelete, Evicts: f.Rollout.Evicts, Message: "the restart has just begun"}
+	f.Revision, f.Stragglers = nil, rollout.Stragglers{}
 	return f
 }
 
@@ -90,13 +108,13 @@ func (f Facts) Concerning(observed Observed, wish *v1alpha1.ManualRestart) Facts
 type Observed struct {
 	// Changes are the recorded change times.
 	Changes freshness.Changes
-	// Debuts holds what each change brought into being, nil for nothing.
+	// Debuts holds the source or keys that each change created, nil for nothing.
 	Debuts map[deps.Source]*observation.Debut
 	// Reborn lists the sources that replaced an immutable source of the same name.
 	Reborn []deps.Source
 	// Returned holds the earlier times in which each source had its present content.
 	Returned map[deps.Source][]observation.Span
-	// FirstSights are the changes that KICK has not seen happen. They only date the content that it found.
+	// FirstSights are the changes that KICK has not seen happen. They are only the timestamps of content that it found.
 	FirstSights freshness.Changes
 	// Renewals are the certificates that each source has held.
 	Renewals map[deps.Source][]observation.Certificate
@@ -110,8 +128,20 @@ type Observed struct {
 	Unchecked []deps.Reference
 	// Unread names the sources that were written after KICK last read them.
 	Unread []string
-	// Unobserved is true while a source in scope exists that has no record yet.
-	Unobserved bool
+	// Unobserved names the sources that KICK has yet to read for the first time.
+	Unobserved []string
+}
+
+// ToRead says which sources KICK has to read before its decision is final, empty for none.
+func (o *Observed) ToRead() string {
+	switch {
+	case len(o.Unread) > 0:
+		return "KICK is about to read " + strings.Join(o.Unread, ", ")
+	case len(o.Unobserved) > 0:
+		return "KICK has yet to read " + o.Unobserved[0] + " for the first time"
+	default:
+		return ""
+	}
 }
 
 // Room is the answer to the question whether one more workload may restart now.
@@ -124,8 +154,8 @@ type Room struct {
 // Budgets are the PodDisruptionBudgets of a workload.
 type Budgets struct {
 	Selecting []disruption.Budget
-	// PodsRead is true once NeedBudgetPods is supplied.
-	PodsRead bool
+	// Counted is true once NeedBudgetPods is supplied.
+	Counted bool
 	// Forbidden is true if the budgets may not be listed.
 	Forbidden bool
 }
@@ -153,15 +183,9 @@ const (
 	NeedNothing Need = iota
 	// NeedLive: the workload has to be read from the API server.
 	NeedLive
-	// NeedRevision: the current revision has to be looked up.
-	NeedRevision
-	// NeedPods: the live Pods have to be listed.
-	NeedPods
-	// NeedStragglers: the Pods and nodes that hold up the rollout have to be found.
-	NeedStragglers
 	// NeedRoom: the restart has to be counted against the limits on concurrent restarts.
 	NeedRoom
-	// NeedObstacle: the cause of a stuck rollout has to be found.
+	// NeedObstacle: nodes and events have to be read, to say why a rollout does not complete.
 	NeedObstacle
 	// NeedBudgetPods: the Pods under the doubtful budgets have to be listed.
 	NeedBudgetPods

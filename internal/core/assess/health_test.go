@@ -28,8 +28,8 @@ func TestARestartAnswersOnlyForThePodsThatItBroke(t *testing.T) {
 		"nothing on record":   {nil, rollout.Stragglers{Unready: on("a")}, ""},
 	} {
 		tc.pods.Ready = 2
-		facts := &Facts{Stamp: "then", Stragglers: &tc.pods}
-		facts.Evidence.Rollout = rollout.State{Replicas: 3, Missing: 1, Filling: true}
+		facts := &Facts{Stamp: "then", Stragglers: tc.pods}
+		facts.Rollout = rollout.State{Replicas: 3, Missing: 1, Filling: true}
 		status := &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseExecuting, CurrentRollout: &v1alpha1.Rollout{Stamp: "then", Before: tc.before}}
 		if s := newSubject(status, facts, now); s.Rollout.Complete != (tc.named != "") || strings.Join(s.unready, ", ") != tc.named {
 			t.Errorf("%s: complete %v, except for %v", name, s.Rollout.Complete, s.unready)

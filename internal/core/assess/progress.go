@@ -14,7 +14,7 @@ import (
 // without progress.
 
 const (
-	// stillness is the time without progress after which KICK looks for the cause.
+	// stillness is the longest time without progress before KICK looks for the cause.
 	stillness = time.Minute
 	// shortestWatch is how long KICK watches an unknown rollout before calling it stuck. The rollout may have just begun.
 	shortestWatch = 10 * time.Second
@@ -32,48 +32,50 @@ type Progress struct {
 	Minor bool
 }
 
-// pace is the judgement of an incomplete rollout.
+// pace says whether an incomplete rollout moves.
 type pace struct {
 	Progress
-	need Need
+	// unexplained is true if the rollout stands still and the obstacle has yet to be supplied.
+	unexplained bool
 	// stuck is true after a whole deadline without progress. again is when to look again.
 	stuck bool
 	again time.Time
 }
 
-// paceOf judges the present rollout. If no progress is on record, firstStep estimates the time of the last step.
-func paceOf(s *subject, firstStep func(*subject) (time.Time, Need)) pace {
-	p, revision := pace{Progress: Progress{Record: s.Progress.Record, Followed: true}}, s.evidence.Revision
-	switch known := p.Record; {
-	case !s.evidence.RevisionRead:
-		return pace{need: NeedRevision}
-	case revision == nil:
+// paceOf measures the current rollout. If no progress is on record, firstStep estimates the time of the last step.
+func paceOf(s *subject, firstStep func(*subject) time.Time) pace {
+	known, revision := s.Progress.Record, s.facts.Revision
+	p := pace{Progress: Progress{Record: known, Followed: true}}
+	if revision == nil {
 		p.again = s.now.Add(recheckUnseen)
 		return p
-	case known == nil || known.Revision != revision.Name:
-		at, need := firstStep(s)
-		if need != NeedNothing {
-			return pace{need: need}
-		}
-		p.Record = recordOf(revision.Name, s.Rollout.Progress, at)
+	}
+	onRecord := known != nil && known.Revision == revision.Name
+	switch {
+	case !onRecord:
+		p.Record = recordOf(revision.Name, s.Rollout.Progress, firstStep(s))
 	case s.Rollout.Progress.Beyond(countsOf(known)): // A Pod that is lost or unready and then comes back is no progress.
 		p.Record = recordOf(revision.Name, s.Rollout.Progress.Furthest(countsOf(known)), stepAfter(s, known.MadeAt.Time))
 		p.Minor = true
 	}
-	if p.again = p.Record.MadeAt.Add(min(stillness, s.facts.Scope.RolloutDeadline()/2)); !s.now.Before(p.again) {
+	if p.again = p.Record.MadeAt.Add(s.patience()); !s.now.Before(p.again) {
 		p = standingStill(s, p)
 	}
-	p.Minor = p.Minor && s.Progress.Record != nil && s.Progress.Record.Revision == revision.Name &&
-		s.now.Before(s.Progress.Record.MadeAt.Add(s.facts.Scope.RolloutDeadline()/4))
+	if !onRecord || !s.now.Before(known.MadeAt.Add(s.facts.Scope.RolloutDeadline()/4)) {
+		p.Minor = false
+	}
 	return p
 }
 
-// standingStill judges a rollout whose counts have not moved for a while. Its Pods may show steps that the counts hide.
+// patience is the time without progress after which KICK looks for the cause.
+func (s *subject) patience() time.Duration { return min(stillness, s.facts.Scope.RolloutDeadline()/2) }
+
+// standingStill measures a rollout whose counts have not moved for a while. Its Pods may show steps that the counts hide.
 func standingStill(s *subject, p pace) pace {
-	pods, deadline, record := s.facts.Stragglers, s.facts.Scope.RolloutDeadline(), *p.Record
-	if pods == nil {
-		return pace{need: NeedStragglers}
+	if !s.facts.Obstacle.Asked {
+		return pace{unexplained: true}
 	}
+	pods, deadline, record := s.facts.Stragglers, s.facts.Scope.RolloutDeadline(), *p.Record
 	p.Record = &record
 	if pods.Ready > record.Available {
 		record.Available, record.MadeAt = pods.Ready, metav1.NewMicroTime(instant.Plausible(s.now, record.MadeAt.Time, pods.MovedAt))
@@ -82,11 +84,8 @@ func standingStill(s *subject, p pace) pace {
 		record.MadeAt, p.Minor, p.again = metav1.NewMicroTime(s.now), true, s.now.Add(deadline/2)
 		return p
 	}
-	if pods.LeaveBy.After(record.MadeAt.Time) { // The Pod takes this date along when it goes.
+	if pods.LeaveBy.After(record.MadeAt.Time) { // The Pod takes this timestamp along when it goes.
 		record.MadeAt = metav1.NewMicroTime(pods.LeaveBy)
-	}
-	if !s.facts.Obstacle.Asked {
-		return pace{need: NeedObstacle}
 	}
 	end := instant.Plausible(s.now, record.MadeAt.Time).Add(deadline)
 	p.stuck, p.again = !s.now.Before(end), s.now.Add(deadline/3) // What stands in the way may change.
@@ -107,7 +106,7 @@ func countsOf(known *v1alpha1.Progress) rollout.Progress {
 	return rollout.Progress{Replaced: known.Replaced, Available: known.Available, Remaining: known.Remaining}
 }
 
-// stepAfter dates a step that was made after an instant and is not on record. A look may come long after the step.
+// stepAfter returns the time of a step that was made after another and is not on record. A look may come long after the step.
 func stepAfter(s *subject, after time.Time) time.Time {
 	if s.facts.ProgressedAt.IsZero() {
 		return s.now
@@ -115,25 +114,22 @@ func stepAfter(s *subject, after time.Time) time.Time {
 	return instant.Plausible(s.now, after, s.facts.ProgressedAt)
 }
 
-// ownStep dates the last step of KICK's own restart.
-func ownStep(s *subject) (time.Time, Need) {
-	began := instant.Plausible(s.now, s.Restart.StartedAt.Time, s.evidence.Revision.CreatedAt)
+// ownStep estimates the last step of KICK's own restart.
+func ownStep(s *subject) time.Time {
+	began := instant.Plausible(s.now, s.Restart.StartedAt.Time, s.facts.Revision.CreatedAt)
 	if s.Rollout.Progress.Replaced > 0 {
-		return stepAfter(s, began), NeedNothing
+		return stepAfter(s, began)
 	}
-	return began, NeedNothing
+	return began
 }
 
-// otherStep estimates the last step of somebody else's rollout at first sight. That rollout may have been stuck for days.
-func otherStep(s *subject) (time.Time, Need) {
-	switch deadline := s.facts.Scope.RolloutDeadline(); {
-	case s.wasPaused():
-		return s.now, NeedNothing // It has just been resumed.
-	case s.facts.Stragglers == nil:
-		return time.Time{}, NeedStragglers
-	default:
-		watched := s.now.Add(min(shortestWatch, deadline/2) - deadline)
-		made := instant.Plausible(s.now, s.evidence.CreatedAt, s.evidence.Revision.CreatedAt)
-		return instant.Plausible(s.now, made, s.facts.Stragglers.MovedAt, watched), NeedNothing
+// otherStep estimates the last step of somebody else's rollout when KICK first sees it. That rollout may have been stuck for days.
+func otherStep(s *subject) time.Time {
+	if s.wasPaused() {
+		return s.now // It has just been resumed.
 	}
+	deadline := s.facts.Scope.RolloutDeadline()
+	watched := s.now.Add(min(shortestWatch, deadline/2) - deadline)
+	made := instant.Plausible(s.now, s.facts.CreatedAt, s.facts.Revision.CreatedAt)
+	return instant.Plausible(s.now, made, s.facts.Stragglers.MovedAt, watched)
 }

@@ -18,14 +18,14 @@ type subject struct {
 	Assessment
 	status      *v1alpha1.KickRequestStatus
 	facts       *Facts
-	evidence    freshness.Evidence
+	results     freshness.Results
 	now         time.Time
 	silentNodes []string
-	// unready names the missing Pods for which the restart is not to blame.
+	// unready names the missing Pods that the restart did not take down.
 	unready []string
 }
 
-// noRequest stands for the status of a workload without a request. Each change was judged when it came, as after a request's end.
+// noRequest stands for the status of a workload without a request. Each change was checked when it came, as after a request's end.
 var noRequest = &v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseNoLongerRequired}
 
 func newSubject(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) *subject {
@@ -33,33 +33,32 @@ func newSubject(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time)
 	s := &subject{status: status, facts: facts, now: now}
 	s.Stage, s.OpenSince, s.Progress.Record = stored.StageOf(status), status.OpenSince(), status.Progress
 	s.Restart, s.Stamp = restartOf(status, facts, now)
-	s.Rollout, s.Changes = facts.Evidence.Rollout, facts.Changes
-	if facts.Evidence.RevisionRead {
-		s.Rollout = s.Rollout.Concerning(facts.Evidence.Revision)
-	}
-	s.silentNodes = s.onlyMissingOn()
-	s.Rollout.Complete = s.Rollout.Complete || len(s.silentNodes) > 0
+	s.Rollout, s.Changes = facts.Rollout.Concerning(facts.Revision), facts.Changes
+	s.TemplateUsedElsewhere = usedElsewhere(status, facts)
 	if s.Adoption = adoptionOf(s); len(s.Adoption.Trusted) > 0 {
 		s.Changes = s.Changes.Without(freshness.Coverage{Changes: s.Adoption.Trusted})
 	}
 	if facts.Manual != nil && facts.Scope.Managed() {
 		s.Changes = s.Changes.And(stored.Wish(facts.Manual))
 	}
-	if !s.Rollout.Complete {
-		s.unready, s.Rollout.Complete = blameless(s)
+	if s.silentNodes = s.onlyMissingOn(); len(s.silentNodes) > 0 {
+		s.Rollout.Complete = true
+	} else if s.unready = unreadyAnyway(s); len(s.unready) > 0 {
+		s.Rollout.Complete = true
 	}
 	s.Open = stored.Uncovered(status, s.Changes)
-	s.Wish, s.WithdrawnBy, s.evidence = s.openWish(), s.withdrawer(), s.fullEvidence()
+	s.Manual, s.WithdrawnBy = s.openManual(), s.withdrawer()
 	return s
 }
 
 // restartOf returns the restart on record. A removed stamp counts again if it is back before KICK has written its replacement.
-func restartOf(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) (*v1alpha1.Rollout, Standing) {
+func restartOf(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) (*v1alpha1.Rollout, StampState) {
 	record := status.CurrentRollout
-	standing := standingOf(record, facts, now)
-	again := standing.Unwritten() && record.Attempts > 0 && stored.StageOf(status).Executing()
-	if !again || facts.Stamp == "" || facts.Stamp != facts.Issued {
-		return record, standing
+	state := stampStateOf(record, facts, now)
+	retrying := state.Unwritten() && record.Attempts > 0 && stored.StageOf(status).Executing()
+	isBack := facts.Stamp != "" && facts.Stamp == facts.Issued
+	if !retrying || !isBack {
+		return record, state
 	}
 	back := *record
 	back.Stamp, back.Issued = facts.Stamp, true
@@ -69,42 +68,59 @@ func restartOf(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time) 
 // onlyMissingOn names the nodes that are not ready, if the rollout would be complete without them. A user who may not read nodes goes by
 // the end of the request.
 func (s *subject) onlyMissingOn() []string {
-	switch pods := s.facts.Stragglers; {
+	switch pods := &s.facts.Stragglers; {
 	case pods.OnlyDown():
 		return pods.Down
-	case pods != nil && pods.Unseen != "" && s.Stage.Ended() && s.Restart != nil && len(s.Restart.SilentNodes) >= int(s.Rollout.Missing):
-		return s.Restart.SilentNodes
-	default:
+	case pods.Unseen == "", !s.Stage.Ended(), s.Restart == nil:
 		return nil
+	case len(s.Restart.SilentNodes) < int(s.Rollout.Missing):
+		return nil
+	default:
+		return s.Restart.SilentNodes
 	}
 }
 
-// fullEvidence adds to the gathered evidence what the sources and the request know.
-func (s *subject) fullEvidence() freshness.Evidence {
-	evidence := s.facts.Evidence
-	evidence.Rollout, evidence.Debuts, evidence.Returned = s.Rollout, s.facts.Debuts, s.facts.Returned
-	evidence.TrustedUntil = s.Adoption.At
-	if s.Rollout.Evicts {
-		evidence.Preceding = nil // The order concerns a write of the template, and Pods of other templates may run.
+// evidence adds to the snapshot what the ledger and the request know.
+func (s *subject) evidence() freshness.Evidence {
+	facts := s.facts
+	evidence := freshness.Evidence{
+		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Rollout: s.Rollout, Debuts: facts.Debuts, Returned: facts.Returned,
+		TrustedUntil: s.Adoption.At, Settled: s.Stage.Ended() && len(s.reopening()) == 0,
 	}
-	if unreplaced := s.awaitsReplacement() || s.Rollout.OnDelete && s.Stage == stored.Failed; s.Stamp == OnTemplate && !unreplaced {
-		evidence.Carried = stored.Coverage(s.Restart)
+	if !s.Rollout.Evicts { // The order concerns a write of the template, and a Rollout may run Pods of other templates.
+		evidence.Preceding = facts.Preceding
 	}
-	if evidence.Settled = s.Stage.Ended(); s.Stamp == Undecided || evidence.Settled && s.Stage != stored.Failed {
-		evidence.Judged = stored.Coverage(s.Restart)
+	endedWell := s.Stage.Ended() && s.Stage != stored.Failed
+	replacesPods := !s.Rollout.OnDelete || endedWell
+	if s.Stamp == OnTemplate && replacesPods {
+		evidence.Stamped = stored.Coverage(s.Restart)
 	}
-	// The workload may have taken over older Pods during a wait, and a former leader may have found such Pods.
-	evidence.Waited = s.hasWaited()
-	if evidence.Waited || s.Stage == stored.Reading || s.Stage.Executing() && len(evidence.Carried.Changes) == 0 {
-		evidence.NoneOlder = time.Time{}
+	if s.Stamp == NoStamp || endedWell {
+		evidence.Confirmed = stored.Coverage(s.Restart)
 	}
 	return evidence
 }
 
-// hasWaited reports whether the restart was held back beyond its quiet period.
-func (s *subject) hasWaited() bool {
-	return s.Stage.Delayed() || s.status.Waited != nil || s.Stage.Executing() && s.Restart != nil && s.Restart.WaitedFor != ""
+// undelivered returns the changes that the Pods of a complete rollout lack and that a restart would deliver. No restart reaches the Pods
+// below a partition.
+func (s *subject) undelivered(changes freshness.Changes) freshness.Lines {
+	stale := s.results.Of(changes).Unproven()
+	if s.Rollout.Partial {
+		return stale.NotInTemplate()
+	}
+	return stale
 }
+
+// reopening returns the changes that open an ended request again. The controller of sources creates a missing request.
+func (s *subject) reopening() freshness.Changes {
+	if s.status == noRequest {
+		return nil
+	}
+	return stored.Reopening(s.status, s.Changes)
+}
+
+// startsAdoption reports whether the workload needs a request only to record when KICK first saw it.
+func (s *subject) startsAdoption() bool { return s.status == noRequest && !s.Adoption.At.IsZero() }
 
 // is concludes the assessment.
 func (s *subject) is(situation Situation) Assessment {
@@ -129,26 +145,29 @@ func (s *subject) needs(need Need) Assessment {
 // reopened returns the subject of an ended request that opens again.
 func (s subject) reopened(changes freshness.Changes) *subject {
 	s.Stage, s.Reopens, s.OpenSince, s.WithdrawnBy = stored.Reading, changes, s.now.Truncate(time.Second), ""
-	s.evidence.Settled = false
 	return &s
 }
 
-// begun dates the start of KICK's own rollout. That can be long after the decision: the stamp was refused or left to a successor, the
+// begun sets the start of KICK's own rollout. That can be long after the decision: the stamp was refused or left to the next leader, the
 // Deployment was paused, or the strategy was OnDelete.
 func (s subject) begun() *subject {
-	taken := !s.Rollout.OnDelete && s.Stage == stored.AwaitingReplacement
-	if resumed := !s.Rollout.Paused && s.wasPaused(); !s.Restart.Issued || taken || resumed {
-		restart := *s.Restart
-		restart.Issued, restart.StartedAt = true, metav1.NewMicroTime(s.now)
-		if !s.Restart.Issued && restart.Stamp == s.facts.Issued && !taken && !resumed {
-			restart.StartedAt = metav1.NewMicroTime(instant.Earliest(s.now, s.facts.IssuedAt))
-		}
-		s.Restart, s.Progress = &restart, Progress{}
+	leftOnDelete := !s.Rollout.OnDelete && s.Stage == stored.AwaitingReplacement
+	resumed := !s.Rollout.Paused && s.wasPaused()
+	start := s.now
+	switch {
+	case leftOnDelete, resumed:
+	case s.Restart.Issued:
+		return &s
+	case s.Restart.Stamp == s.facts.Issued:
+		start = instant.Earliest(s.now, s.facts.IssuedAt)
 	}
+	restart := *s.Restart
+	restart.Issued, restart.StartedAt = true, metav1.NewMicroTime(start)
+	s.Restart, s.Progress = &restart, Progress{}
 	return &s
 }
 
-// issued notes that the stamp has been on the template. It may have gone before any pass saw it, and a successor has to know.
+// issued notes that the stamp has been on the template. It may have gone before any reconcile saw it, and the next leader has to know.
 func (s subject) issued() *subject {
 	restart := *s.Restart
 	restart.Issued = true
@@ -168,12 +187,15 @@ func (s *subject) wasPaused() bool {
 
 // followsOwnStamp reports whether the request follows the rollout of its own stamp.
 func (s *subject) followsOwnStamp() bool {
-	// With OnDelete, a foreign stamp that came and went may have ended the execution while old Pods still run.
-	return s.Stamp == OnTemplate && (s.Stage.Executing() || s.awaitsReplacement() && s.decidedSinceOpening() && len(s.Open) == 0)
+	switch {
+	case s.Stamp != OnTemplate, s.Stage.Ended():
+		return false
+	case s.Stage.Executing():
+		return true
+	default: // With OnDelete, a foreign stamp that came and went may have ended the execution while old Pods still run.
+		return s.Rollout.OnDelete && s.decidedSinceOpening() && len(s.Open) == 0
+	}
 }
-
-// awaitsReplacement reports whether the request is open and somebody else replaces the Pods. The template then proves nothing.
-func (s *subject) awaitsReplacement() bool { return s.Rollout.OnDelete && !s.Stage.Ended() }
 
 // decidedSinceOpening reports whether the restart on record was decided after the request last opened.
 func (s *subject) decidedSinceOpening() bool {
@@ -182,23 +204,36 @@ func (s *subject) decidedSinceOpening() bool {
 
 // lastFailed reports whether the restart on record has failed and not recovered.
 func (s *subject) lastFailed() bool {
-	history, recovered := s.status.History, s.Stamp == OnTemplate && s.Rollout.Complete && !s.Rollout.OnDelete
-	return s.Stamp.Written() && !recovered && len(history) > 0 && history[0].Result != v1alpha1.ReasonSucceeded &&
-		(history[0].Failure != "" || s.Restart.Attempts >= MaxAttempts)
+	history := s.status.History
+	recovered := s.Stamp == OnTemplate && s.Rollout.Complete && !s.Rollout.OnDelete
+	switch {
+	case !s.Stamp.Written(), recovered, len(history) == 0:
+		return false
+	case history[0].Result == v1alpha1.ReasonSucceeded:
+		return false
+	default:
+		return history[0].Failure != "" || s.Restart.Attempts >= MaxAttempts
+	}
 }
 
-// openWish returns the restart by hand that is not made yet, nil for none.
-func (s *subject) openWish() *v1alpha1.ManualRestart {
-	undone := s.Stamp.Unwritten() || (s.Stamp == Removed || s.Stamp == Replaced) && s.decidedSinceOpening()
-	if wish := s.facts.Manual; wish != nil && (undone && s.Restart.Manual || len(stored.Uncovered(s.status, stored.Wish(wish))) > 0) {
-		return wish
+// openManual returns the manual restart that is not made yet, nil for none.
+func (s *subject) openManual() *v1alpha1.ManualRestart {
+	manual := s.facts.Manual
+	takenAway := s.Stamp.Gone() && s.decidedSinceOpening()
+	undone := s.Stamp.Unwritten() || takenAway
+	if undone && s.Restart.Manual {
+		return manual
+	}
+	if len(stored.Uncovered(s.status, stored.Wish(manual))) > 0 {
+		return manual
 	}
 	return nil
 }
 
 // withdrawer names the person whose waiting restart has left the spec, empty for none.
 func (s *subject) withdrawer() string {
-	if s.facts.Manual != nil || !s.facts.Scope.Managed() || s.Stage.Executing() || s.Stage.Ended() {
+	begun := s.Stage.Executing() || s.Stage.Ended()
+	if begun || s.facts.Manual != nil || !s.facts.Scope.Managed() {
 		return ""
 	}
 	for source := range stored.Uncovered(s.status, stored.Changes(s.status.Causes)) {

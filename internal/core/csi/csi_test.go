@@ -71,9 +71,9 @@ func cause(second int) []v1alpha1.SourceChange {
 func lacking(f csi.Finding, objects []corev1.Pod) (names []string) {
 	for i := range objects {
 		evidence, _ := freshness.PodOf(&objects[i])
-		one := freshness.Evidence{Pods: f.Mark([]freshness.Pod{evidence}, objects), PodsRead: true, Settled: true}
+		one := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: f.Mark([]freshness.Pod{evidence}, objects)}, Settled: true}
 		changes := freshness.Changes{vault: f.ChangedAt}
-		if freshness.JudgePods(changes, one).Outcome == freshness.Stale || len(freshness.Lingering(changes, one)) > 0 {
+		if lines := freshness.Check(one, changes).Of(changes); len(lines.NotInPods())+len(lines.Terminating()) > 0 {
 			names = append(names, evidence.Name)
 		}
 	}

@@ -71,13 +71,13 @@ func Judge(class deps.Reference, w Workload, report Report) Finding {
 		switch {
 		case stale:
 			f.Stale, f.rotated = append(f.Stale, m.Name), append(f.rotated, m.status.Versions)
-			f.ChangedAt, f.arrivedAt = instant.Latest(f.ChangedAt, m.date(w, request)), instant.Earliest(f.arrivedAt, m.ArrivedAt)
+			f.ChangedAt, f.arrivedAt = instant.Latest(f.ChangedAt, m.date(w, request)), instant.Earliest(f.arrivedAt, m.ScheduledAt)
 		case stored.StageOf(request).Ended(), doubt == "" && m.reached(awaited): // Otherwise an open request goes by the age of the Pod.
 			fresh = append(fresh, m.Pod)
 		}
 	}
 	for _, pod := range fresh {
-		if !pod.ArrivedAt.IsZero() && pod.ArrivedAt.Before(f.ChangedAt) {
+		if !pod.ScheduledAt.IsZero() && pod.ScheduledAt.Before(f.ChangedAt) {
 			f.spared = append(f.spared, pod.Name)
 		}
 	}
@@ -172,7 +172,7 @@ func (m mount) reached(rotation time.Time) bool {
 // date dates the rotation of a stale Pod. The date lies after the second of the Pod's arrival, so neither the age of the Pod nor that
 // of its revision dismisses it.
 func (m mount) date(w Workload, request *v1alpha1.KickRequestStatus) time.Time {
-	earliest, last := m.ArrivedAt.Add(time.Second), request.CurrentRollout
+	earliest, last := m.ScheduledAt.Add(time.Second), request.CurrentRollout
 	at := instant.Latest(m.status.RotatedAt, earliest)
 	covered := stored.Coverage(last).Changes[m.class.Source]
 	switch stage := stored.StageOf(request); {

@@ -30,8 +30,7 @@ func TestEveryContainerReadsADeclaredSourceAtItsStart(t *testing.T) {
 		pod, _ := freshness.PodOf(tc.pod.Pod)
 		known := tc.known
 		known.Pods = freshness.Declaring([]freshness.Pod{pod}, deps.With(nil, deps.Declared, tc.source))
-		known.PodsRead, known.RevisionRead = true, true
-		if got := freshness.Explain(freshness.Changes{tc.source: at(20)}, known)[0].Readings[0].Ground; got != tc.want {
+		if got := check(freshness.Changes{tc.source: at(20)}, known)[0].Readings[0].Ground; got != tc.want {
 			t.Errorf("%s: ground %d, want %d", name, got, tc.want)
 		}
 		if withdrawn := freshness.Declaring(known.Pods, nil)[0]; len(withdrawn.Fetches) != len(pod.Fetches) {

@@ -5,23 +5,19 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // Pod is the evidence of one Pod that runs, or is going to. Its times are whole seconds on the API server's clock.
 type Pod struct {
-	Name string
-	// ReplicaSet names its controller, empty for another kind.
-	ReplicaSet string
-	CreatedAt  time.Time
-	// ArrivedAt is when the Pod came to its node, zero while it has none. The kubelet read its sources later.
-	ArrivedAt time.Time
+	Name      string
+	CreatedAt time.Time
+	// ScheduledAt is when the Pod was scheduled, zero while it has no node. The kubelet read its sources later.
+	ScheduledAt time.Time
 	// LeavesSince and LeavesBy bound the grace period of a terminating Pod, and are zero for other Pods. The Pod keeps its old
 	// content until it is gone, which takes longer if its node does not answer.
 	LeavesSince, LeavesBy time.Time
@@ -35,6 +31,16 @@ type Pod struct {
 	Place   string
 }
 
+// PodsOf extracts the evidence of the Pods that have not finished.
+func PodsOf(objects []corev1.Pod) (pods []Pod) {
+	for i := range objects {
+		if pod, runs := PodOf(&objects[i]); runs {
+			pods = append(pods, pod)
+		}
+	}
+	return pods
+}
+
 // PodOf extracts the evidence of a Pod. It returns false for a Pod that has finished. Any other Pod may run containers, since the
 // kubelet reports none while it waits for a hook or an image.
 func PodOf(pod *corev1.Pod) (Pod, bool) {
@@ -42,14 +48,11 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 		return Pod{}, false
 	}
 	evidence := Pod{
-		Name: pod.Name, CreatedAt: pod.CreationTimestamp.Time, ArrivedAt: arrival(pod),
+		Name: pod.Name, CreatedAt: pod.CreationTimestamp.Time, ScheduledAt: scheduledAt(pod),
 		Fetches: deps.Fetches(&pod.Spec), Failing: fails(pod),
 	}
 	evidence.Unready, evidence.Place = pod.DeletionTimestamp == nil && !rollout.Ready(pod), rollout.LastingPlace(pod)
-	if controller := metav1.GetControllerOfNoCopy(pod); controller != nil && controller.Kind == "ReplicaSet" {
-		evidence.ReplicaSet = controller.Name
-	}
-	evidence.Runs = runsOf(pod, evidence.ArrivedAt)
+	evidence.Runs = runsOf(pod, evidence.ScheduledAt)
 	if pod.DeletionTimestamp != nil {
 		evidence.LeavesBy = pod.DeletionTimestamp.Time
 		evidence.LeavesSince = evidence.LeavesBy.Add(-time.Duration(ptr.Deref(pod.DeletionGracePeriodSeconds, 0)) * time.Second)
@@ -57,17 +60,17 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 	return evidence, true
 }
 
-// leaves reports whether the Pod is shutting down. A restart does nothing for it.
-func (p *Pod) leaves() bool { return !p.LeavesBy.IsZero() }
+// Terminating reports whether the Pod is shutting down. A restart does nothing for it.
+func (p *Pod) Terminating() bool { return !p.LeavesBy.IsZero() }
 
-// Ground says why a Pod carries a change.
+// Ground says why a Pod has a change.
 type Ground int
 
 // The grounds.
 const (
-	// Older: nothing proves that the Pod carries the change.
+	// Older: nothing proves that the Pod has the change.
 	Older Ground = iota
-	// Younger: the Pod came to its node after the change. For a restart by hand, it was created after the wish.
+	// Younger: the Pod was scheduled after the change. For a manual restart, it was created after the request.
 	Younger
 	// Unplaced: the Pod has no node yet, so it has read nothing.
 	Unplaced
@@ -79,9 +82,9 @@ const (
 	Undisturbed
 )
 
-// ground judges one Pod against one change.
+// ground checks one Pod against one change.
 func (p *Pod) ground(change change) Ground {
-	since, fetches := p.ArrivedAt, p.fetchesOf(change.source)
+	since, fetches := p.ScheduledAt, p.fetchesOf(change.source)
 	switch {
 	case change.source.Kind == v1alpha1.Manual:
 		since = p.CreatedAt
@@ -105,27 +108,45 @@ func (p *Pod) ground(change change) Ground {
 	}
 }
 
-func (p *Pod) lacks(change change) bool { return p.ground(change) == Older }
-
 func (p *Pod) fetchesOf(source deps.Source) []deps.Reference {
 	return slices.DeleteFunc(slices.Clone(p.Fetches), func(fetch deps.Reference) bool { return fetch.Source != source })
 }
 
-// awaited reports whether each fetch of the source requires something that the change brought into being. A reader that ran before
-// the change disproves that: the source had a former life that KICK did not see.
+// awaited reports whether each fetch of the source requires something that the change created. A reader that ran before the change
+// disproves that: the source existed earlier, and KICK did not see it.
 func (p *Pod) awaited(change change, fetches []deps.Reference) bool {
-	return change.debut != nil && !slices.ContainsFunc(fetches, func(fetch deps.Reference) bool {
-		return !change.debut.Unblocks(fetch) || p.Runs.anyBefore(fetch.Readers, change.at.Truncate(time.Second))
-	})
+	if change.debut == nil {
+		return false
+	}
+	for _, fetch := range fetches {
+		if !change.debut.Unblocks(fetch) || p.Runs.anyBefore(fetch.Readers, change.at.Truncate(time.Second)) {
+			return false
+		}
+	}
+	return true
 }
 
-// undisturbed reports whether the Pod came in an earlier span of the content, and its readers have run since before that span ended.
-func (p *Pod) undisturbed(change change, arrived time.Time, fetches []deps.Reference) bool {
-	return slices.ContainsFunc(change.returned, func(span observation.Span) bool {
-		disturbed := func(fetch deps.Reference) bool {
+// undisturbed reports whether the Pod was scheduled while the source had this content before, and none of its readers has started since
+// that content was replaced.
+func (p *Pod) undisturbed(change change, scheduled time.Time, fetches []deps.Reference) bool {
+	for _, span := range change.returned {
+		if span.Since.After(scheduled) || !p.ScheduledAt.Before(span.Until) {
+			continue
+		}
+		startedLater := func(fetch deps.Reference) bool {
 			last, running := p.Runs.lastStart(fetch.Readers)
 			return !running || last.Add(time.Second).After(span.Until)
 		}
-		return !span.Since.After(arrived) && p.ArrivedAt.Before(span.Until) && (change.judged || !slices.ContainsFunc(fetches, disturbed))
+		if change.confirmed || !slices.ContainsFunc(fetches, startedLater) {
+			return true
+		}
+	}
+	return false
+}
+
+// ReadBefore reports whether a Pod that is not terminating may have read a source before the second in which it changed.
+func ReadBefore(source deps.Source, changedAt time.Time, pods []Pod) bool {
+	return slices.ContainsFunc(pods, func(pod Pod) bool {
+		return !pod.Terminating() && pod.ground(change{source: source, at: changedAt.Truncate(time.Second)}) == Older
 	})
 }

@@ -96,12 +96,12 @@ func checkGrounds(t *testing.T, source deps.Source, known freshness.Evidence, ca
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
 			read, _ := freshness.PodOf(tc.pod.Pod)
-			known.Pods, known.PodsRead, known.RevisionRead = []freshness.Pod{read}, true, true
+			known.Pods = []freshness.Pod{read}
 			changes := freshness.Changes{source: at(20)}
-			if got := freshness.Explain(changes, known)[0].Readings[0].Ground; got != tc.want {
+			if got := check(changes, known)[0].Readings[0].Ground; got != tc.want {
 				t.Errorf("ground %d, want %d", got, tc.want)
 			}
-			if stale := freshness.Judge(changes, known).Outcome == freshness.Stale; stale != (tc.want == freshness.Older) {
+			if stale := len(check(changes, known).Unproven()) > 0; stale != (tc.want == freshness.Older) {
 				t.Errorf("stale: %t", stale)
 			}
 		})
@@ -123,7 +123,7 @@ func TestAPodCarriesAChangeOnlyIfItCameToItsNodeAfterIt(t *testing.T) {
 }
 
 func TestARestartByHandConcernsEveryPodThatWasCreatedBefore(t *testing.T) {
-	checkGrounds(t, wish, freshness.Evidence{}, map[string]groundCase{
+	checkGrounds(t, manual, freshness.Evidence{}, map[string]groundCase{
 		"it has no node":              {requiring().unplaced(), freshness.Older},
 		"it was bound after the wish": {requiring().scheduled(30, ownsStart), freshness.Older},
 		"it does not run":             {requiring(), freshness.Older},

@@ -22,10 +22,10 @@ type Run struct {
 	Present time.Time
 }
 
-func runsOf(pod *corev1.Pod, arrived time.Time) Runs {
-	var lag time.Duration // A kubelet that accepts a Pod before it arrives has a clock that is behind.
+func runsOf(pod *corev1.Pod, scheduled time.Time) Runs {
+	var lag time.Duration // A kubelet that accepts a Pod before it was scheduled has a clock that is behind.
 	if accepted := pod.Status.StartTime; accepted != nil {
-		lag = max(0, arrived.Sub(accepted.Time))
+		lag = max(0, scheduled.Sub(accepted.Time))
 	}
 	runs := Runs{}
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
@@ -40,10 +40,12 @@ func runsOf(pod *corev1.Pod, arrived time.Time) Runs {
 				run.First = ended.StartedAt.Add(lag)
 			}
 		}
+		initContainer := i < len(pod.Status.InitContainerStatuses)
 		switch state := status.State; {
 		case state.Running != nil:
 			run.Present = state.Running.StartedAt.Add(lag)
-		case state.Terminated != nil && state.Terminated.ExitCode == 0 && i < len(pod.Status.InitContainerStatuses):
+		case state.Terminated == nil:
+		case initContainer && state.Terminated.ExitCode == 0:
 			run.Present = state.Terminated.StartedAt.Add(lag) // The other containers use its output.
 		}
 		run.First = instant.Earliest(run.First, run.Present)

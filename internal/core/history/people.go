@@ -33,7 +33,7 @@ func (m Move) noteWish(after *v1alpha1.KickRequestStatus) {
 	switch {
 	case m.Wish == nil, stored.StageOf(after).Ended():
 		after.Wishes = nil
-	case m.Assessment.Wish == nil, len(after.History) > 0 && servedBy(&after.History[0])(*m.Wish):
+	case m.Assessment.Manual == nil, len(after.History) > 0 && servedBy(&after.History[0])(*m.Wish):
 	default:
 		wish := *m.Wish
 		wish.Reason = words.Cut(wish.Reason, maxReason)

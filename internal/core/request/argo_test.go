@@ -26,14 +26,14 @@ func (w *world) evicting(restartAt string, seconds ...float64) *argo.Eviction {
 	}}
 	w.pods = nil
 	for _, second := range seconds {
-		w.pods = append(w.pods, freshness.Pod{CreatedAt: at(second), ArrivedAt: at(second)})
+		w.pods = append(w.pods, freshness.Pod{CreatedAt: at(second), ScheduledAt: at(second)})
 		e.Pods = append(e.Pods, corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(at(second))},
 			Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
 		})
 	}
 	state := e.Rollout.StateWith(e.Pods, w.now)
-	w.facts.Stamp, w.facts.Eviction, w.facts.Evidence.Rollout, w.revision = restartAt, e, state, *e.Rollout.Revision(state)
+	w.facts.Stamp, w.facts.Eviction, w.facts.Rollout, w.revision = restartAt, e, state, *e.Rollout.Revision(state)
 	return e
 }
 
@@ -101,25 +101,25 @@ func TestARestartThatStallsTheControllerIsTakenBack(t *testing.T) {
 
 func TestALentTemplateIsNeitherStampedNorCalledFresh(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Runner = assess.Runner{ID: canary.ID{Kind: v1alpha1.ArgoRollout, Name: "shop"}}
+	w.facts.TemplateUser = assess.TemplateUser{ID: canary.ID{Kind: v1alpha1.ArgoRollout, Name: "shop"}}
 	w.decide()
 	w.pass(10)
 	w.facts.Changes[db] = at(65)
 	if w.decide(); !strings.Contains(w.status.Ready().Message, "the Rollout shop") || !w.status.LatestObservedDependencyChange.Time.Equal(at(65)) {
 		t.Errorf("got %+v", w.status)
 	}
-	w.facts.Runner = assess.Runner{Unseen: true}
+	w.facts.TemplateUser = assess.TemplateUser{Unseen: true}
 	w.decide()
-	w.facts.Runner = assess.Runner{}
+	w.facts.TemplateUser = assess.TemplateUser{}
 	w.decide()
 	w.expect("NoLongerRequired/TemplateOnly", "NoLongerRequired/TemplateOnly", "NoLongerRequired/TemplateOnly", "Executing/Stamping")
 }
 
 func TestADeploymentWithoutPodsProvesNothingToThoseWhoMayNotSeeRollouts(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Runner.Unseen, w.facts.Evidence.PodsRead, w.facts.Evidence.RevisionRead = true, true, true
+	w.facts.TemplateUser.Unseen = true
 	for replicas, doubts := range map[int32]bool{0: true, 2: false} {
-		w.facts.Evidence.Rollout.Replicas = replicas
+		w.facts.Rollout.Replicas = replicas
 		review := assess.Of(nil, &w.facts, settings.TTL, w.now).Review()
 		if review.Except.Any() != doubts || strings.Contains(review.Sentence(), "rollouts.argoproj.io") != doubts {
 			t.Errorf("%d replicas: got %q", replicas, review.Sentence())

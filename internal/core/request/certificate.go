@@ -8,32 +8,27 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
 const (
-	// certificateNotice is how long before the end of a running certificate KICK warns of a wait whose end nobody knows.
+	// certificateNotice is how long before a running certificate expires KICK warns of a wait whose end nobody knows.
 	certificateNotice = 7 * 24 * time.Hour
 	// briefWait is how long a wait that usually ends by itself may last without that warning.
 	briefWait = 5 * time.Minute
 )
 
-// warnOfCertificate adds a warning to a waiting step if the running certificate may end before the restart brings its renewal.
+// warnOfCertificate adds a warning to a waiting step if the running certificate may expire before the restart brings its renewal.
 func (d decision) warnOfCertificate(step Step) Step {
 	status := &step.Status
-	if !d.Renews && !d.CertificateUnknown {
+	if !d.Renews {
 		return step
 	}
-	from := d.lastingFrom(status)
-	switch {
-	case d.now.Before(from):
+	if from := d.lastingFrom(status); d.now.Before(from) {
 		step.RecheckAt = instant.Earliest(step.RecheckAt, from)
 		return step
-	case d.CertificateUnknown:
-		return Step{Need: assess.NeedPods}
 	}
 	status.Certificate = d.Certificate.DeepCopy()
 	from, danger := d.danger(cmp.Or(status.Gate, &v1alpha1.Gate{}))

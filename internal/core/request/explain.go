@@ -20,7 +20,7 @@ type Explanation struct {
 }
 
 // Explain decides as Next does, and says why. The status is nil for a workload without a request. The facts have to be complete: live
-// workload, revision, Pods and room, whether or not the decision asks for them.
+// workload, snapshot and room, whether or not the decision asks for them.
 func Explain(status *v1alpha1.KickRequestStatus, facts assess.Facts, settings Settings, now time.Time) Explanation {
 	a := assess.Of(status, &facts, settings.TTL, now)
 	d := decision{&a, cmp.Or(status, &v1alpha1.KickRequestStatus{}), &facts, settings, now}

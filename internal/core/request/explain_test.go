@@ -14,7 +14,7 @@ import (
 func TestExplainAsksTheGateAboutTheTemplateOfAStuckRollout(t *testing.T) {
 	w := newWorld(t)
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Message: "stuck"}
+	w.facts.Rollout = rollout.State{Message: "stuck"}
 	w.decide()
 	w.pods = nil
 	w.pass(10)
@@ -24,9 +24,7 @@ func TestExplainAsksTheGateAboutTheTemplateOfAStuckRollout(t *testing.T) {
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "WaitingForGate/MissingSource")
 
-	facts := w.facts
-	facts.Evidence.Revision, facts.Evidence.RevisionRead = w.readRevision(), true
-	facts.Evidence.PodsRead = true
+	facts := w.gathered()
 	for _, link := range request.Explain(&w.status, facts, w.settings, w.now).Gate {
 		if link.Name == gate.LinkMissing && (link.Block == nil || link.Block.Reason != v1alpha1.ReasonMissingSource) {
 			t.Errorf("the link is shown as %+v", link.Block)

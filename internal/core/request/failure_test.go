@@ -13,7 +13,7 @@ func TestRolloutsThatDoNotComplete(t *testing.T) {
 	t.Run("a failed one fails the request", func(t *testing.T) {
 		w := newWorld(t)
 		w.kick()
-		w.facts.Evidence.Rollout.Failed = true
+		w.facts.Rollout.Failed = true
 		w.decide()
 		w.decide()
 		w.expect("Executing/Stamping", "Failed/RolloutFailed", "Failed/RolloutFailed")
@@ -40,13 +40,13 @@ func TestRolloutsThatDoNotComplete(t *testing.T) {
 	t.Run("one whose Pods are replaced by hand takes as long as it takes", func(t *testing.T) {
 		w := newWorld(t)
 		w.kick()
-		w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+		w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 		w.decide()
 		w.pass(3600)
-		w.facts.Evidence.Rollout.Complete = false // somebody has deleted a Pod
+		w.facts.Rollout.Complete = false // somebody has deleted a Pod
 		w.decide()
 		w.complete()
-		w.facts.Evidence.Rollout.OnDelete = true
+		w.facts.Rollout.OnDelete = true
 		w.decide()
 		w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded")
 	})
@@ -67,13 +67,13 @@ func TestRolloutsThatDoNotComplete(t *testing.T) {
 		w.kick()
 		w.pass(10)
 		w.facts.Changes = freshness.Changes{db: w.now}
-		w.facts.Evidence.Rollout.Failed = true
+		w.facts.Rollout.Failed = true
 		w.kick()
 		w.expect("Executing/Stamping", "Executing/Stamping")
 	})
 	t.Run("somebody else's that is stuck holds a newer change back only for a time", func(t *testing.T) {
 		w := newWorld(t)
-		w.facts.Evidence.Rollout = rollout.State{Message: "stuck"}
+		w.facts.Rollout = rollout.State{Message: "stuck"}
 		w.decide()
 		w.pass(15 * 60)
 		w.kick()
@@ -81,7 +81,7 @@ func TestRolloutsThatDoNotComplete(t *testing.T) {
 	})
 	t.Run("somebody else's that is stuck and carries the change is waited for", func(t *testing.T) {
 		w := newWorld(t)
-		w.facts.Evidence.Rollout = rollout.State{Message: "stuck"}
+		w.facts.Rollout = rollout.State{Message: "stuck"}
 		w.revision.CreatedAt = at(60)
 		w.pass(3600)
 		w.decide()
@@ -96,13 +96,13 @@ func TestTheFailureOfAFormerTemplateIsNotThatOfTheCure(t *testing.T) {
 	w.kick()
 	w.decide()
 	w.pass(600)
-	w.facts.Evidence.Rollout = rollout.State{Failed: true, FailedAt: w.now, FailedRevision: "web-2"}
-	former := w.facts.Evidence.Rollout
+	w.facts.Rollout = rollout.State{Failed: true, FailedAt: w.now, FailedRevision: "web-2"}
+	former := w.facts.Rollout
 	w.decide()
 	w.facts.Changes[db] = w.now
 	w.pass(1)
 	w.kick()
-	w.facts.Evidence.Rollout, w.revision = former, rollout.Revision{}
+	w.facts.Rollout, w.revision = former, rollout.Revision{}
 	w.decide()
 	w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now}
 	w.decide()
@@ -115,7 +115,7 @@ func TestTheFailureOfAFormerTemplateIsNotThatOfTheCure(t *testing.T) {
 // The last rollout was long ago. Somebody rolls out another image just when a restart falls due.
 func TestADeployThatBeginsAsARestartFallsDueCarriesTheChange(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Message: "0 of 3 replicas are updated"}
+	w.facts.Rollout = rollout.State{Message: "0 of 3 replicas are updated"}
 	w.revision = rollout.Revision{}
 	w.pass(24 * 3600)
 	w.facts.Changes[db] = w.now
@@ -135,7 +135,7 @@ func TestARestartThatFailsStaysFailedWhereALaterChangeDidNotHelp(t *testing.T) {
 	w.kick()
 	w.decide()
 	w.pass(10)
-	w.facts.Evidence.Rollout.Failed = true
+	w.facts.Rollout.Failed = true
 	w.facts.Changes[db] = w.now
 	w.pass(1)
 	w.decide()
@@ -154,13 +154,13 @@ func TestASlowRolloutOfSomebodyElseIsNoFailedRestart(t *testing.T) {
 	w.kick()
 	w.decide()
 	w.pass(10)
-	w.facts.Evidence.Rollout.Failed = true
+	w.facts.Rollout.Failed = true
 	w.decide()
 	w.pass(600)
 	w.facts.Changes[db] = w.now
 	w.pass(1)
 	w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)} // kubectl set image leaves restartedAt as it is.
-	w.facts.Evidence.Rollout = rollout.State{Message: "8 of 10 replicas are updated"}
+	w.facts.Rollout = rollout.State{Message: "8 of 10 replicas are updated"}
 	w.startPods(w.now.Sub(noon).Truncate(time.Second).Seconds())
 	w.decide()
 	w.pass(16 * 60)
@@ -175,9 +175,9 @@ func TestASlowRolloutOfSomebodyElseIsNoFailedRestart(t *testing.T) {
 // With update strategy OnDelete somebody replaces the last Pod by hand just when the window opens.
 func TestPodsReplacedByHandAreNoFailedRestart(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout.OnDelete = true
+	w.facts.Rollout.OnDelete = true
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{OnDelete: true, Complete: true}
+	w.facts.Rollout = rollout.State{OnDelete: true, Complete: true}
 	w.decide()
 	w.pass(60)
 	w.startPods(w.now.Sub(noon).Truncate(time.Second).Seconds())
@@ -188,10 +188,10 @@ func TestPodsReplacedByHandAreNoFailedRestart(t *testing.T) {
 	w.decide()
 	w.pass(60)
 	w.startPods(w.now.Sub(noon).Truncate(time.Second).Seconds())
-	w.facts.Evidence.Rollout = rollout.State{OnDelete: true, Message: "2 of 3 replicas exist"}
+	w.facts.Rollout = rollout.State{OnDelete: true, Message: "2 of 3 replicas exist"}
 	w.manage(false)
 	w.decide()
-	w.facts.Evidence.Rollout = rollout.State{OnDelete: true, Complete: true}
+	w.facts.Rollout = rollout.State{OnDelete: true, Complete: true}
 	w.pass(5)
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded", "WaitingForGate/OutsideSchedule",
@@ -207,7 +207,7 @@ func TestTheCureOfAFailedRestartIsNoFailure(t *testing.T) {
 	w.kick()
 	w.decide()
 	w.pass(600)
-	w.facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
+	w.facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
 	w.startPods(72)
 	w.decide()
 	w.pass(60)
@@ -231,7 +231,7 @@ func TestAPodThatHasTheCureHasTheTimeToGetReady(t *testing.T) {
 	w.kick()
 	w.decide()
 	w.pass(600)
-	w.facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
+	w.facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
 	w.startPods(72)
 	w.decide()
 	w.facts.Changes[db] = w.now
@@ -241,7 +241,7 @@ func TestAPodThatHasTheCureHasTheTimeToGetReady(t *testing.T) {
 	w.startPods(675)
 	w.decide()
 	w.pass(30)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolloutFailed", "WaitingForGate/QuietPeriod",
 		"WaitingForRollout/RolloutInProgress", "NoLongerRequired/AlreadyFresh")
@@ -254,7 +254,7 @@ func TestAFailureNamesWhatStandsInTheWay(t *testing.T) {
 			w.kick()
 			w.obstacle = "its Pods are refused: exceeded quota"
 			w.decide()
-			w.facts.Evidence.Rollout.Failed = failed
+			w.facts.Rollout.Failed = failed
 			w.pass(15 * 60)
 			w.decide()
 			if message := w.status.Conditions[0].Message; !strings.HasSuffix(message, ": rolling; "+w.obstacle) {

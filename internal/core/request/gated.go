@@ -26,21 +26,21 @@ const longestSleep = time.Minute
 // gateInput is what the gate looks at.
 func (r restart) gateInput() gate.Input {
 	facts, collected := r.facts, r.Open
-	if r.Stamp == assess.Undecided { // A request that ended without a restart has not waited for the changes that it covers.
+	if r.Stamp == assess.NoStamp { // A request that ended without a restart has not waited for the changes that it covers.
 		collected = collected.And(r.Brings)
 	}
 	input := gate.Input{
 		Namespace: facts.Namespace, Scope: facts.Scope, Now: r.now,
 		Latest: collected.Latest(), Since: r.since(), Last: r.last(), Writers: r.writers(),
-		Manual: r.Wish != nil, Override: r.override, ClusterOverride: r.override && r.Wish.ClusterOverride, Stale: len(r.Brings) > 0,
+		Manual: r.Manual != nil, Override: r.override, ClusterOverride: r.override && r.Manual.ClusterOverride, Stale: len(r.Brings) > 0,
 		Missing: facts.Missing, Full: facts.Room.Full, Owners: facts.Owners, Release: facts.Release, Failing: r.HoldsUpHelm,
 	}
-	if input.Brings, input.History = r.Brings, r.pastRestarts(); !r.Urgent { // Older content may be the cure of failing Pods.
+	if input.Brings, input.History = r.Brings, r.pastRestarts(); !r.Urgent { // Older content may fix failing Pods.
 		input.Regressed = facts.Regressed
 	}
 	input.Eviction, input.Evicts, input.HasBudget = facts.Eviction, r.Rollout.Evicts, len(facts.Budgets.Selecting) > 0
 	input.Canaries = facts.Peers.Place(r.question())
-	if facts.Budgets.PodsRead {
+	if facts.Budgets.Counted {
 		input.Budget = disruption.Hold(facts.Budgets.Selecting, r.Rollout, r.Brings.Newest())
 	}
 	if r.Renews {
@@ -52,7 +52,9 @@ func (r restart) gateInput() gate.Input {
 // pastRestarts is the history after this decision. The last restart may have ended only now, with its new Pods stale already.
 func (r restart) pastRestarts() []v1alpha1.RestartRecord {
 	past := r.before.History
-	if len(past) == 0 || past[0].Result != "" || r.Stamp != assess.OnTemplate || !r.Rollout.Complete {
+	running := len(past) > 0 && past[0].Result == ""
+	rolledOut := r.Stamp == assess.OnTemplate && r.Rollout.Complete
+	if !running || !rolledOut {
 		return past
 	}
 	past = slices.Clone(past)
@@ -72,7 +74,7 @@ func (r restart) question() canary.Question {
 	}
 }
 
-// passages says by which exceptions a restart passes the gate, for its record.
+// passages says by which exceptions a restart bypasses the gate, for its record.
 func (r restart) passages() (passed history.Passages) {
 	if names := r.gateInput().Waived(); len(names) > 0 {
 		passed.Expiry = &v1alpha1.ExpiryPassage{Policies: names, Certificate: *r.Certificate.DeepCopy()}
@@ -97,7 +99,7 @@ func (r restart) last() (last gate.Restart) {
 	case record == nil:
 	case r.Stamp.Unwritten(): // The restart before it has a streak that is lower by at most one.
 		last.Streak = max(0, record.Streak-1)
-	case r.Stamp == assess.Undecided: // The request ended without a restart. The streak expires as it does after a restart.
+	case r.Stamp == assess.NoStamp: // The request ended without a restart. The streak expires as it does after a restart.
 		last.Streak = gate.Restart{At: record.StartedAt.Time, Streak: record.Streak}.FollowedAt(r.since()).Streak
 	default:
 		last = gate.Restart{At: instant.Plausible(r.now, stored.TimeOf(record.Stamp), record.StartedAt.Time), Streak: record.Streak}
@@ -122,7 +124,8 @@ func (r restart) writers() string {
 // hold waits at the gate.
 func (r restart) hold(block *gate.Block, input gate.Input) Step {
 	message := block.Message
-	if block.Overridable && r.Wish != nil && r.Wish.Override && !r.override {
+	overrideIgnored := r.asksForOverride() && !r.override
+	if block.Overridable && overrideIgnored {
 		message += "; spec.manual.override is ignored, because KICK runs without the webhook that checks the right to it"
 	}
 	if block.ForCertificate {

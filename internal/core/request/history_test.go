@@ -44,7 +44,7 @@ func crashes(w *world) { w.facts.Issued = "" }
 func rotates(w *world) { w.facts.Changes = freshness.Changes{db: w.now} }
 func freezes(w *world) { w.manageBy(frozen()) }
 func thaws(w *world)   { w.manage(false) }
-func sticks(w *world)  { w.facts.Evidence.Rollout.Failed = true }
+func sticks(w *world)  { w.facts.Rollout.Failed = true }
 
 func overrides(w *world) {
 	w.ask("alice", true)
@@ -53,7 +53,7 @@ func overrides(w *world) {
 
 func resets(w *world) {
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	w.pass(10)
 }

@@ -31,7 +31,7 @@ func TestAnOverrideEndsWithTheRestartItWasFor(t *testing.T) {
 		want   []string
 	}{
 		"made by somebody else": {func(w *world) {
-			w.facts.Evidence.Rollout = rollout.State{Message: "somebody rolls out"}
+			w.facts.Rollout = rollout.State{Message: "somebody rolls out"}
 			w.revision = rollout.Revision{Name: "web-2", CreatedAt: w.now.Truncate(time.Second)}
 			w.decide()
 			w.pass(10)
@@ -41,7 +41,7 @@ func TestAnOverrideEndsWithTheRestartItWasFor(t *testing.T) {
 			w.revision = rollout.Revision{Name: "web-2", CreatedAt: w.now.Truncate(time.Second)}
 			w.pass(10)
 			w.complete()
-			w.facts.Evidence.Rollout = rollout.State{Failed: true, Message: "2 of 3 updated replicas are available"}
+			w.facts.Rollout = rollout.State{Failed: true, Message: "2 of 3 updated replicas are available"}
 			w.decide()
 		}, []string{"NoLongerRequired/AlreadyFresh", "WaitingForGate/OutsideSchedule"}},
 		"made by somebody else, over one of KICK's that does not complete": {func(w *world) {
@@ -53,9 +53,9 @@ func TestAnOverrideEndsWithTheRestartItWasFor(t *testing.T) {
 			w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)} // kubectl set image leaves restartedAt as it is.
 			w.pass(10)
 			w.complete()
-			w.facts.Evidence.Rollout = rollout.State{Message: "2 of 3 updated replicas are available"}
+			w.facts.Rollout = rollout.State{Message: "2 of 3 updated replicas are available"}
 			w.decide()
-			w.facts.Evidence.Rollout.Failed = true
+			w.facts.Rollout.Failed = true
 		}, []string{"Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "WaitingForGate/OutsideSchedule"}},
 		"its record lost while no policy selected the workload": {func(w *world) {
 			w.kick()
@@ -83,9 +83,7 @@ func TestAnOverrideEndsWithTheRestartItWasFor(t *testing.T) {
 			w.pass(10)
 			w.facts.Changes = freshness.Changes{db: w.now}
 			w.pass(1)
-			facts := w.facts
-			facts.Evidence.Revision, facts.Evidence.RevisionRead = w.readRevision(), true
-			facts.Evidence.Pods, facts.Evidence.PodsRead = w.readPods(), true
+			facts := w.gathered()
 			if request.Explain(&w.status, facts, w.settings, w.now).Asked.Override {
 				t.Error("the gate is explained as if she overrode the next restart")
 			}
@@ -100,7 +98,7 @@ func TestAnOverrideHoldsForAStampThatIsWrittenAgain(t *testing.T) {
 	w.kick()
 	w.decide()
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	w.pass(10)
 	w.kick()
@@ -125,7 +123,7 @@ func TestARestartByHandWaitsForNoRolloutThatWouldLeaveOlderPods(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := overriding(t)
-			w.facts.Evidence.Rollout, w.stragglers.MovedAt = state, w.now
+			w.facts.Rollout, w.stragglers.MovedAt = state, w.now
 			w.pods = []freshness.Pod{{CreatedAt: at(61)}}
 			w.decide()
 			w.expect("Executing/Stamping")

@@ -34,7 +34,7 @@ const restartAtRemedy = "if a tool did that, drop spec.restartAt from the manife
 
 // removal says what is gone.
 func removal(facts *assess.Facts) string {
-	if facts.Evidence.Rollout.Evicts {
+	if facts.Rollout.Evicts {
 		return "KICK's value was removed from spec.restartAt"
 	}
 	return "the annotation " + v1alpha1.RestartedAtAnnotation + " was removed from the Pod template"
@@ -43,7 +43,7 @@ func removal(facts *assess.Facts) string {
 // whyGone names the likely remover of the stamp, with the cause and the remedy as far as the manifest shows them.
 func whyGone(facts *assess.Facts, stamp string) string {
 	remedy := cmp.Or(facts.Hazard.String(), anyToolsRemedy)
-	if facts.Evidence.Rollout.Evicts {
+	if facts.Rollout.Evicts {
 		remedy = restartAtRemedy
 	}
 	if facts.Owner != "" {
@@ -54,10 +54,10 @@ func whyGone(facts *assess.Facts, stamp string) string {
 
 // awaited describes the progress of a rollout and its known obstacles.
 func awaited(facts *assess.Facts) string {
-	said := []string{facts.Evidence.Rollout.Message}
-	if stragglers := facts.Stragglers; stragglers != nil && stragglers.Unseen != "" {
+	said := []string{facts.Rollout.Message}
+	if stragglers := facts.Stragglers; stragglers.Unseen != "" {
 		said = append(said, "whether their nodes are ready is not known: "+stragglers.Unseen)
-	} else if stragglers != nil && len(stragglers.Down) > 0 {
+	} else if len(stragglers.Down) > 0 {
 		said = append(said, "not ready: "+words.Some(stragglers.Down))
 	}
 	if facts.Obstacle.Text != "" {
@@ -87,7 +87,10 @@ func remover(writes []rollout.Write, stamp string) string {
 func likeliest(writes []rollout.Write, after time.Time) string {
 	var last rollout.Write
 	for _, write := range writes {
-		likelier := write.Template && !last.Template || write.Template == last.Template && write.At.After(last.At)
+		likelier := write.Template
+		if write.Template == last.Template {
+			likelier = write.At.After(last.At)
+		}
 		if !write.At.Before(after) && likelier {
 			last = write
 		}

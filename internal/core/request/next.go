@@ -16,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // Settings apply to all requests.
@@ -42,8 +43,8 @@ type Step struct {
 	Delete bool
 	// RecheckAt is when to decide again if nothing happens before; zero for no need.
 	RecheckAt time.Time
-	// Found is the judgement of the Pods, for Evidence.Earlier of later decisions.
-	Found freshness.Finding
+	// Checked are the changes that the Pods have for good, for Facts.Checked of later decisions.
+	Checked freshness.Changes
 	// Claim is what the restart counts against. It is valid for NeedRoom too.
 	Claim gate.Claim
 	// Awaited are the canaries that the request waits for.
@@ -72,7 +73,7 @@ func Next(status v1alpha1.KickRequestStatus, facts assess.Facts, settings Settin
 
 func (d decision) step() Step {
 	step := d.act()
-	step.Found = d.Found
+	step.Checked = d.Checked
 	if step.Need != assess.NeedNothing {
 		return step
 	}
@@ -96,9 +97,9 @@ func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
 	switch d.Situation {
 	case assess.Unknown:
 		return Step{Need: d.Need}
-	case assess.AtRest, assess.Failed, assess.FailureObsolete, assess.Lending:
+	case assess.AtRest, assess.Failed, assess.FailureObsolete:
 		return d.retain()
-	case assess.Lent:
+	case assess.TemplateOnly:
 		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly, d.Sentence())
 	case assess.Unmanaged:
 		return d.endUnmanaged()
@@ -110,11 +111,11 @@ func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)+", and the restart before it had failed")
 	case assess.Stale:
 		return restartOf(d).try()
-	case assess.WishedMidway:
+	case assess.ManualMidway:
 		return d.interrupt()
 	case assess.Draining:
 		return d.drain()
-	case assess.Fresh, assess.Adopted:
+	case assess.Fresh:
 		return d.endWell()
 	case assess.Paused:
 		return d.awaitResume()
@@ -153,6 +154,9 @@ func (d decision) retain() Step {
 	status.ObservedGeneration, status.AdoptedAt = d.facts.RequestGeneration, d.adoptedAt()
 	for i := range status.Conditions {
 		status.Conditions[i].ObservedGeneration = d.facts.RequestGeneration
+		if d.TemplateUsedElsewhere { // The advice depends on the policies of the other workload.
+			status.Conditions[i].Message = words.Cut(d.Sentence(), maxMessage)
+		}
 	}
 	return Step{Status: status, RecheckAt: again, Delete: fate == history.Delete}
 }
@@ -246,14 +250,14 @@ func (d decision) giveUp() Step {
 
 // move describes the decision to the history.
 func (d decision) move(stamps bool) history.Move {
-	wish := d.facts.Manual.DeepCopy()
-	if wish != nil && d.settings.OverrideUnchecked {
-		wish.Override, wish.ClusterOverride = false, false
+	manual := d.facts.Manual.DeepCopy()
+	if manual != nil && d.settings.OverrideUnchecked {
+		manual.Override, manual.ClusterOverride = false, false
 	}
-	move := history.Move{Before: d.before, Assessment: d.Assessment, Stamps: stamps, Wish: wish, Now: d.now}
-	if word, current := d.facts.Proceed, d.before.CurrentRollout; word != nil && current != nil && word.Stamp == current.ID() {
+	move := history.Move{Before: d.before, Assessment: d.Assessment, Stamps: stamps, Wish: manual, Now: d.now}
+	if proceed, current := d.facts.Proceed, d.before.CurrentRollout; proceed != nil && current != nil && proceed.Stamp == current.ID() {
 		move.Proceed = &v1alpha1.CanaryPassage{
-			Canary: d.facts.Target, RequestedBy: word.RequestedBy, Override: word.Override && !d.settings.OverrideUnchecked,
+			Canary: d.facts.Target, RequestedBy: proceed.RequestedBy, Override: proceed.Override && !d.settings.OverrideUnchecked,
 		}
 	}
 	if stamps {

@@ -42,7 +42,7 @@ func TestOnlyTheProgressOfASlowRolloutIsTold(t *testing.T) {
 	w.decide()
 	quick := w.status
 	w.pass(10)
-	w.facts.Evidence.Rollout.Message = "1 of 2 replicas are updated"
+	w.facts.Rollout.Message = "1 of 2 replicas are updated"
 	step := w.decide()
 	if diff := cmp.Diff(quick, w.status); diff != "" {
 		t.Errorf("progress after ten seconds is worth a write:\n%s", diff)
@@ -166,19 +166,19 @@ func TestWaiting(t *testing.T) {
 			func(w *world) { w.manage(true) }, "WaitingForGate/PolicySuspended",
 		},
 		"a rollout in progress goes first": {
-			func(w *world) { w.facts.Evidence.Rollout = rollout.State{Message: "1 of 3"} }, "WaitingForRollout/RolloutInProgress",
+			func(w *world) { w.facts.Rollout = rollout.State{Message: "1 of 3"} }, "WaitingForRollout/RolloutInProgress",
 		},
 		"a paused Deployment is left alone": {
-			func(w *world) { w.facts.Evidence.Rollout.Paused = true }, "WaitingForRollout/Paused",
+			func(w *world) { w.facts.Rollout.Paused = true }, "WaitingForRollout/Paused",
 		},
 		"a Deployment that was paused during a rollout is left alone": {
-			func(w *world) { w.facts.Evidence.Rollout = rollout.State{Paused: true, Message: "1 of 3"} }, "WaitingForRollout/Paused",
+			func(w *world) { w.facts.Rollout = rollout.State{Paused: true, Message: "1 of 3"} }, "WaitingForRollout/Paused",
 		},
 		"no policy selects the workload": {
 			func(w *world) { w.facts.Scope = policy.Scope{} }, "NoLongerRequired/NotManaged",
 		},
 		"the sources are not observed yet": {
-			func(w *world) { w.facts.Changes, w.facts.Unobserved = nil, true }, "Pending/Progressing",
+			func(w *world) { w.facts.Changes, w.facts.Unobserved = nil, []string{"the Secret db"} }, "Pending/Progressing",
 		},
 		"no source is in scope": {
 			func(w *world) { w.facts.Changes = nil }, "NoLongerRequired/NotManaged",
@@ -193,36 +193,36 @@ func TestWaiting(t *testing.T) {
 			func(w *world) { w.startPods(60); w.manageBy(frozen()) }, "NoLongerRequired/AlreadyFresh",
 		},
 		"the Pods are newer than the change, and the Deployment is paused": {
-			func(w *world) { w.startPods(60); w.facts.Evidence.Rollout.Paused = true }, "NoLongerRequired/AlreadyFresh",
+			func(w *world) { w.startPods(60); w.facts.Rollout.Paused = true }, "NoLongerRequired/AlreadyFresh",
 		},
 		"the Pods are newer than the change, and a rollout of somebody else is stuck": {
 			func(w *world) {
 				w.startPods(60)
-				w.facts.Evidence.Rollout = rollout.State{Failed: true, Message: "1 of 3"}
+				w.facts.Rollout = rollout.State{Failed: true, Message: "1 of 3"}
 			}, "NoLongerRequired/AlreadyFresh",
 		},
 		"the Pods are newer than the change, and the Deployment is paused during a rollout": {
 			func(w *world) {
 				w.startPods(60)
-				w.facts.Evidence.Rollout = rollout.State{Paused: true, Message: "1 of 3"}
+				w.facts.Rollout = rollout.State{Paused: true, Message: "1 of 3"}
 			}, "NoLongerRequired/AlreadyFresh",
 		},
 		"the template of a rollout that is stuck is newer than the change, and some Pod is not": {
 			func(w *world) {
 				w.revision.CreatedAt = at(60)
-				w.facts.Evidence.Rollout = rollout.State{Failed: true, Message: "1 of 3"}
+				w.facts.Rollout = rollout.State{Failed: true, Message: "1 of 3"}
 			}, "WaitingForRollout/RolloutInProgress",
 		},
 		"a rollout in progress goes first while no window is open": {
 			func(w *world) {
 				w.manageBy(frozen())
-				w.facts.Evidence.Rollout = rollout.State{Message: "1 of 3"}
+				w.facts.Rollout = rollout.State{Message: "1 of 3"}
 			}, "WaitingForRollout/RolloutInProgress",
 		},
 		"a rollout that is stuck without the change waits for its window": {
 			func(w *world) {
 				w.manageBy(frozen())
-				w.facts.Evidence.Rollout = rollout.State{Failed: true, Message: "1 of 3"}
+				w.facts.Rollout = rollout.State{Failed: true, Message: "1 of 3"}
 			}, "WaitingForGate/OutsideSchedule",
 		},
 		"the rollout is newer than the change": {
@@ -253,9 +253,9 @@ func TestASuspendedPolicyDoesNotHideARolloutUnderWay(t *testing.T) {
 // I2: a replica that was behind may have taken a restart under way for that of somebody else.
 func TestARestartByHandIsFollowedAgainThatWasTakenForAnother(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.status.Phase = v1alpha1.PhaseWaitingForRollout
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement")
@@ -263,9 +263,9 @@ func TestARestartByHandIsFollowedAgainThatWasTakenForAnother(t *testing.T) {
 
 func TestOnDeleteIsStampedOnceAndEndsWithTheLastOldPod(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
 	w.pass(300)
 	w.facts.Changes = freshness.Changes{db: w.now}
@@ -278,9 +278,9 @@ func TestOnDeleteIsStampedOnceAndEndsWithTheLastOldPod(t *testing.T) {
 
 func TestReplacementByHandIsWaitedForWithoutAPolicyToo(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
 	w.facts.Scope, w.facts.Changes = policy.Scope{}, nil // the policy is deleted
 	w.pass(10)
@@ -292,9 +292,9 @@ func TestReplacementByHandIsWaitedForWithoutAPolicyToo(t *testing.T) {
 
 func TestAReplicaThatIsBehindDoesNotEndTheReplacementByHand(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.facts.Changes = freshness.Changes{db: at(-3600)}
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement")
@@ -302,12 +302,12 @@ func TestAReplicaThatIsBehindDoesNotEndTheReplacementByHand(t *testing.T) {
 
 func TestTheDeadlineBeginsWhenPodsAreNoLongerReplacedByHand(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
 	w.pass(3600)
-	w.facts.Evidence.Rollout = rollout.State{Message: "0 of 1"} // the strategy is RollingUpdate now
+	w.facts.Rollout = rollout.State{Message: "0 of 1"} // the strategy is RollingUpdate now
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Executing/RollingOut")
@@ -321,14 +321,14 @@ func TestAWorkloadWithoutARequestGetsOneOnlyForStalePods(t *testing.T) {
 		"stale Pods":       {func(*world) {}, true},
 		"fresh Pods":       {func(w *world) { w.startPods(60) }, false},
 		"not managed":      {func(w *world) { w.facts.Scope = policy.Scope{} }, false},
-		"rolling out":      {func(w *world) { w.facts.Evidence.Rollout.Complete = false }, false},
+		"rolling out":      {func(w *world) { w.facts.Rollout.Complete = false }, false},
 		"suspended policy": {func(w *world) { w.manage(true) }, true},
 		"stale Pods below a partition, with a template older than the change": {
-			func(w *world) { w.facts.Evidence.Rollout.Partial = true }, true,
+			func(w *world) { w.facts.Rollout.Partial = true }, true,
 		},
 		"stale Pods below a partition, with a template newer than the change": {
 			func(w *world) {
-				w.facts.Evidence.Rollout.Partial = true
+				w.facts.Rollout.Partial = true
 				w.revision.CreatedAt = at(62)
 			}, false,
 		},
@@ -336,8 +336,7 @@ func TestAWorkloadWithoutARequestGetsOneOnlyForStalePods(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
 			tc.change(w)
-			w.facts.Evidence.Revision, w.facts.Evidence.RevisionRead = &w.revision, true
-			w.facts.Evidence.Pods, w.facts.Evidence.PodsRead = w.readPods(), true
+			w.facts = w.gathered()
 			if got := assess.Of(nil, &w.facts, time.Hour, w.now); (len(got.Reopens) > 0) != tc.want || got.Need != assess.NeedNothing {
 				t.Errorf("it opens for %v (need %v)", got.Reopens, got.Need)
 			}
@@ -370,10 +369,10 @@ func TestARestartThatWasPausedIsNotOverdueWhenItIsResumed(t *testing.T) {
 	w.kick()
 	w.decide()
 	w.pass(5)
-	w.facts.Evidence.Rollout = rollout.State{Paused: true, Message: "1 of 2 replicas are updated"}
+	w.facts.Rollout = rollout.State{Paused: true, Message: "1 of 2 replicas are updated"}
 	w.decide()
 	w.pass(3600)
-	w.facts.Evidence.Rollout = rollout.State{Message: "1 of 2 replicas are updated"}
+	w.facts.Rollout = rollout.State{Message: "1 of 2 replicas are updated"}
 	w.decide()
 	w.pass(20)
 	w.complete()
@@ -384,7 +383,7 @@ func TestARestartThatWasPausedIsNotOverdueWhenItIsResumed(t *testing.T) {
 // No restart reaches Pods that a partition keeps on an older template.
 func TestPodsBelowAPartitionAreNoReasonToRestartTheOthers(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout.Partial = true
+	w.facts.Rollout.Partial = true
 	w.revision = rollout.Revision{Name: "web-2", CreatedAt: at(62)}
 	w.pass(60)
 	w.decide()
@@ -396,11 +395,11 @@ func TestPodsThatAPartitionHasKeptAreRestartedWhenTheirTemplateIsBack(t *testing
 	for name, partial := range map[string]bool{"the partition stays": true, "the partition goes with the canary": false} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.facts.Evidence.Rollout = rollout.State{Complete: true, Partial: true, Revision: "web-2"}
+			w.facts.Rollout = rollout.State{Complete: true, Partial: true}
 			w.revision = rollout.Revision{Name: "web-2", CreatedAt: at(62)}
 			w.pass(60)
 			w.decide()
-			w.facts.Evidence.Rollout = rollout.State{Complete: true, Partial: partial, Revision: "web-1"}
+			w.facts.Rollout = rollout.State{Complete: true, Partial: partial}
 			w.revision = rollout.Revision{Name: "web-1", CreatedAt: at(0)}
 			w.pass(60)
 			w.kick()
@@ -414,13 +413,12 @@ func TestPodsThatAPartitionHasKeptAreRestartedWhenTheirTemplateIsBack(t *testing
 // Who rolls a restart of KICK's own back above a partition does not get it again.
 func TestARestartAboveAPartitionThatIsTakenBackIsNotMadeAgain(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Partial: true, Revision: "web-1"}
+	w.facts.Rollout = rollout.State{Complete: true, Partial: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Partial: true, Revision: "web-2"}
+	w.facts.Rollout = rollout.State{Complete: true, Partial: true}
 	w.pass(60)
 	w.decide()
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.facts.Evidence.Rollout.Revision = "web-1"
 	w.pass(60)
 	w.decide()
 	w.expect("Executing/Stamping", "Succeeded/Succeeded", "Succeeded/Succeeded")
@@ -432,7 +430,7 @@ func TestARestartThatHasWaitedIsNotDismissedForTheAgeOfTheWorkload(t *testing.T)
 	w := newWorld(t)
 	w.manageBy(frozen())
 	w.decide()
-	w.facts.Evidence.CreatedAt, w.facts.Evidence.NoneOlder = at(70), at(70)
+	w.facts.CreatedAt, w.facts.Checked.Through = at(70), at(70)
 	w.pass(600)
 	w.manage(false)
 	w.decide()
@@ -444,37 +442,31 @@ func TestARestartThatHasWaitedIsNotDismissedForTheAgeOfTheWorkload(t *testing.T)
 // As above, where it waited for a rollout.
 func TestARestartThatHasWaitedForARolloutIsNotDismissedForTheAgeOfTheWorkload(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout.Paused = true
+	w.facts.Rollout.Paused = true
 	w.decide()
-	w.facts.Evidence.Rollout.Paused = false
-	w.facts.Evidence.CreatedAt, w.facts.Evidence.NoneOlder = at(70), at(70)
+	w.facts.Rollout.Paused = false
+	w.facts.CreatedAt, w.facts.Checked.Through = at(70), at(70)
 	w.pass(600)
 	w.decide()
 	w.pass(1)
 	w.kick()
 }
 
-// What is known of a revision depends on what was looked up before, and whoever explains a decision looks up everything.
-func TestAWorkloadThatHasTakenOverItsRevisionIsWaitedForWhetherOrNotThatIsKnown(t *testing.T) {
-	for _, known := range []bool{false, true} {
-		w := newWorld(t)
-		w.facts.Evidence.CreatedAt = at(50) // kubectl delete --cascade=orphan, and made anew
-		w.facts.Evidence.Rollout = rollout.State{Message: "0 of 1 replicas are available"}
-		w.revision.CreatedAt = at(-3600)
-		if known {
-			w.facts.Evidence.Revision, w.facts.Evidence.RevisionRead = &w.revision, true
-		}
-		w.decide()
-		w.expect("WaitingForRollout/RolloutInProgress")
-	}
+func TestAWorkloadThatHasTakenOverItsRevisionIsWaitedFor(t *testing.T) {
+	w := newWorld(t)
+	w.facts.CreatedAt = at(50) // kubectl delete --cascade=orphan, and made anew
+	w.facts.Rollout = rollout.State{Message: "0 of 1 replicas are available"}
+	w.revision.CreatedAt = at(-3600)
+	w.decide()
+	w.expect("WaitingForRollout/RolloutInProgress")
 }
 
 // The Pods of an earlier restart were replaced long ago. A later change waits for its window when the policy is deleted.
 func TestARestartThatHasEndedDoesNotSucceedOnceMore(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
 	w.pass(60)
 	w.startPods(121)

@@ -14,7 +14,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
-	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // ownedBy are facts in which the Application argocd/shop of this cluster lists the workload.
@@ -83,7 +82,7 @@ func TestTheOwnerIsJudgedAgainByWhatTheAPIServerSays(t *testing.T) {
 
 // decideLive runs Next, with other facts about the owner once a live look was asked for.
 func decideLive(t rapid.TB, w *world, live gitops.Facts) request.Step {
-	facts := w.facts
+	facts := w.gathered()
 	for range 6 {
 		step := request.Next(w.status, facts, settings, w.now)
 		switch step.Need {
@@ -91,16 +90,10 @@ func decideLive(t rapid.TB, w *world, live gitops.Facts) request.Step {
 			panic("these tests have no budgets and no canaries")
 		case assess.NeedLive:
 			facts.Live, facts.Owners = true, live
-		case assess.NeedRevision:
-			facts.Evidence.Revision, facts.Evidence.RevisionRead = &w.revision, true
-		case assess.NeedPods:
-			facts.Evidence.Pods, facts.Evidence.PodsRead = w.readPods(), true
 		case assess.NeedRoom:
 			facts.Room = assess.Room{Asked: true}
 		case assess.NeedObstacle:
 			facts.Obstacle.Asked = true
-		case assess.NeedStragglers:
-			facts.Stragglers = &rollout.Stragglers{}
 		case assess.NeedNothing:
 			return step
 		}

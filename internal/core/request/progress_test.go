@@ -31,10 +31,10 @@ func TestARestartMayTakeAsLongAsItMakesProgress(t *testing.T) {
 	w := restarting(t)
 	for pod := range int32(60) {
 		w.pass(300)
-		w.facts.Evidence.Rollout = soFar(pod+1, pod)
+		w.facts.Rollout = soFar(pod+1, pod)
 		w.decide()
 		w.pass(300)
-		w.facts.Evidence.Rollout = soFar(pod+1, pod+1)
+		w.facts.Rollout = soFar(pod+1, pod+1)
 		if w.decide(); !stored.Restarting(&w.status) {
 			t.Fatalf("at Pod %d: %s", pod, w.steps[len(w.steps)-1])
 		}
@@ -55,13 +55,13 @@ func TestARestartFailsAfterADeadlineWithoutProgress(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := restarting(t)
 			w.pass(600)
-			w.facts.Evidence.Rollout = soFar(5, 4)
+			w.facts.Rollout = soFar(5, 4)
 			w.decide()
 			w.pass(600)
-			w.facts.Evidence.Rollout = soFar(4, 3)
+			w.facts.Rollout = soFar(4, 3)
 			w.decide()
 			w.pass(299)
-			w.facts.Evidence.Rollout = later
+			w.facts.Rollout = later
 			w.decide()
 			w.pass(1)
 			w.decide()
@@ -77,12 +77,12 @@ func TestARestartFailsAfterADeadlineWithoutProgress(t *testing.T) {
 func TestProgressThatTheMessageDoesNotTellCostsFewWrites(t *testing.T) {
 	w := restarting(t)
 	w.pass(60)
-	w.facts.Evidence.Rollout = soFar(60, 0)
+	w.facts.Rollout = soFar(60, 0)
 	w.decide()
 	writes, before := 0, w.status.DeepCopy()
 	for pod := range int32(60) {
 		w.pass(15)
-		w.facts.Evidence.Rollout = soFar(60, pod+1)
+		w.facts.Rollout = soFar(60, pod+1)
 		w.decide()
 		if *w.status.Progress != *before.Progress {
 			writes, before = writes+1, w.status.DeepCopy()
@@ -96,7 +96,7 @@ func TestProgressThatTheMessageDoesNotTellCostsFewWrites(t *testing.T) {
 // Pods that serve long connections take an hour to end them.
 func TestAPodThatShutsDownWithinItsGraceIsProgress(t *testing.T) {
 	w := restarting(t)
-	w.facts.Evidence.Rollout = soFar(0, 0)
+	w.facts.Rollout = soFar(0, 0)
 	w.stragglers = rollout.Stragglers{Elsewhere: true, LeaveBy: w.now.Add(time.Hour)}
 	end := w.stragglers.LeaveBy
 	for w.now.Before(end) {
@@ -118,7 +118,7 @@ func TestAPodThatShutsDownWithinItsGraceIsProgress(t *testing.T) {
 
 func TestTheGraceOfAPodStillCountsWhenThePodIsGone(t *testing.T) {
 	w := restarting(t)
-	w.facts.Evidence.Rollout = soFar(0, 0)
+	w.facts.Rollout = soFar(0, 0)
 	w.stragglers = rollout.Stragglers{Elsewhere: true, LeaveBy: w.now.Add(50 * time.Second)}
 	w.pass(60)
 	w.decide()
@@ -143,12 +143,12 @@ func TestProgressWithoutANewPod(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := restarting(t)
 			w.pass(60)
-			w.facts.Evidence.Rollout = soFar(2, 0)
-			w.facts.Evidence.Rollout.Progress.Remaining = 3
+			w.facts.Rollout = soFar(2, 0)
+			w.facts.Rollout.Progress.Remaining = 3
 			w.decide()
 			w.pass(600)
 			happened := w.now
-			w.facts.Evidence.Rollout.Progress.Remaining = tc.remaining
+			w.facts.Rollout.Progress.Remaining = tc.remaining
 			w.stragglers = rollout.Stragglers{Elsewhere: true, Ready: tc.ready, MovedAt: happened}
 			for step := w.decide(); w.status.Phase != v1alpha1.PhaseFailed && w.now.Sub(happened) < time.Hour; step = w.decide() {
 				w.now = step.RecheckAt
@@ -166,7 +166,7 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 	t.Run("for a restart", func(t *testing.T) {
 		w := restarting(t)
 		w.pass(60)
-		w.facts.Evidence.Rollout = soFar(56, 56)
+		w.facts.Rollout = soFar(56, 56)
 		w.decide()
 		w.stragglers = down
 		w.pass(60)
@@ -178,13 +178,13 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 	})
 	t.Run("for one that is due", func(t *testing.T) {
 		w := newWorld(t)
-		w.facts.Evidence.Rollout, w.stragglers = soFar(56, 56), down
+		w.facts.Rollout, w.stragglers = soFar(56, 56), down
 		w.kick()
 	})
 	t.Run("while others are missing, too, which the message tells", func(t *testing.T) {
 		w := restarting(t)
 		w.pass(60)
-		w.facts.Evidence.Rollout = soFar(5, 5)
+		w.facts.Rollout = soFar(5, 5)
 		w.decide()
 		w.stragglers = rollout.Stragglers{Down: []string{"n1"}, Elsewhere: true}
 		w.pass(60)
@@ -211,7 +211,7 @@ func TestSomebodyElsesRolloutIsWaitedForAsLongAsItMakesProgress(t *testing.T) {
 		w := newWorld(t)
 		w.pass(24 * 3600)
 		w.facts.Changes = freshness.Changes{db: w.now}
-		w.facts.Evidence.Rollout = soFar(30, 29)
+		w.facts.Rollout = soFar(30, 29)
 		return w
 	}
 	t.Run("whenever it has begun", func(t *testing.T) {
@@ -220,7 +220,7 @@ func TestSomebodyElsesRolloutIsWaitedForAsLongAsItMakesProgress(t *testing.T) {
 		for pod := range int32(29) {
 			w.decide()
 			w.pass(290)
-			w.facts.Evidence.Rollout = soFar(31+pod, 30+pod)
+			w.facts.Rollout = soFar(31+pod, 30+pod)
 			w.stragglers.MovedAt = w.now
 		}
 		if got := w.steps[len(w.steps)-1]; got != "WaitingForRollout/RolloutInProgress" || len(w.stamps) > 0 {
@@ -241,7 +241,7 @@ func TestSomebodyElsesRolloutIsWaitedForAsLongAsItMakesProgress(t *testing.T) {
 		w := begin(t)
 		w.decide()
 		w.pass(5)
-		w.facts.Evidence.Rollout = soFar(31, 29)
+		w.facts.Rollout = soFar(31, 29)
 		w.decide()
 		w.pass(600)
 		w.decide()
@@ -249,9 +249,9 @@ func TestSomebodyElsesRolloutIsWaitedForAsLongAsItMakesProgress(t *testing.T) {
 	})
 	t.Run("also one that was paused for long", func(t *testing.T) {
 		w := begin(t)
-		w.facts.Evidence.Rollout.Paused = true
+		w.facts.Rollout.Paused = true
 		w.decide()
-		w.facts.Evidence.Rollout.Paused = false
+		w.facts.Rollout.Paused = false
 		w.pass(3600)
 		w.decide()
 		w.pass(600)
@@ -276,7 +276,7 @@ func TestARolloutThatStandsStillNamesWhatStandsInItsWay(t *testing.T) {
 				w.kick()
 				w.decide()
 			}
-			w.facts.Evidence.Rollout = soFar(1, 0)
+			w.facts.Rollout = soFar(1, 0)
 			w.pass(40)
 			w.decide()
 			w.pass(70)
@@ -293,7 +293,7 @@ func TestTheDeadlineCountsFromTheLastStepAndNotFromTheFirstLook(t *testing.T) {
 	w := newWorld(t)
 	w.manage(false, v1alpha1.Restart{RolloutDeadline: &v1alpha1.Duration{Duration: time.Minute}, QuietPeriod: &v1alpha1.Duration{}})
 	w.kick()
-	w.facts.Evidence.Rollout.Progress, w.facts.ProgressedAt = rollout.Progress{Replaced: 1, Remaining: 1}, at(62)
+	w.facts.Rollout.Progress, w.facts.ProgressedAt = rollout.Progress{Replaced: 1, Remaining: 1}, at(62)
 	for step := w.decide(); !w.status.Phase.Terminal(); step = w.decide() {
 		w.now = step.RecheckAt
 	}

@@ -73,9 +73,9 @@ func TestAChangeThatNeededNoRestartAtFirstStillHasItsQuietPeriod(t *testing.T) {
 	cfg := deps.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
 	w.references = append(w.references, deps.Reference{Source: cfg, Readers: []deps.Reader{{Container: "app"}}})
 	w.facts.Changes[cfg] = at(10)
-	w.facts.Evidence.Rollout = rollout.State{Message: "rolling"}
+	w.facts.Rollout = rollout.State{Message: "rolling"}
 	w.decide()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	w.startPods(59)
 	w.pass(1)
 	w.decide()

@@ -12,7 +12,7 @@ import (
 func failed(t *testing.T) *world {
 	w := restarting(t)
 	w.pass(600)
-	w.facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 2 replicas are updated"}
+	w.facts.Rollout = rollout.State{Failed: true, Message: "0 of 2 replicas are updated"}
 	w.decide()
 	w.expect("Failed/RolloutFailed")
 	w.pass(3600)
@@ -23,7 +23,7 @@ func failed(t *testing.T) *world {
 func leavingPod(w *world) freshness.Pod {
 	return freshness.Pod{
 		Name: "old", LeavesBy: w.now.Add(time.Minute), LeavesSince: w.now,
-		CreatedAt: at(1), ArrivedAt: at(1),
+		CreatedAt: at(1), ScheduledAt: at(1),
 	}
 }
 
@@ -62,7 +62,7 @@ func TestAFailureEndsWellOnceEveryPodCarriesTheChange(t *testing.T) {
 			}, []string{"Failed/RolloutFailed", "Failed/RolloutFailed"},
 		},
 		"and not where somebody else is to replace the Pods": {
-			func(w *world) { w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true} },
+			func(w *world) { w.facts.Rollout = rollout.State{Complete: true, OnDelete: true} },
 			[]string{"Failed/RolloutFailed", "Failed/RolloutFailed"},
 		},
 	} {

@@ -27,16 +27,18 @@ const readPause = time.Second
 // restart is a restart that the assessment calls for.
 type restart struct {
 	decision
-	// override is true if the wish passes windows and GitOps. Without the webhook that checks the right, every editor could set it.
+	// override is true if the manual restart bypasses windows and GitOps. Without the webhook, every editor could set it.
 	override bool
-	// binding are the policies whose budgets and canaries hold the restart in spite of that.
+	// binding are the policies whose budgets and canaries block the restart in spite of that.
 	binding policy.Scope
 }
 
 func restartOf(d decision) restart {
-	override := d.Wish != nil && d.Wish.Override && !d.settings.OverrideUnchecked
-	return restart{d, override, d.facts.Scope.Despite(override, override && d.Wish.ClusterOverride)}
+	override := d.asksForOverride() && !d.settings.OverrideUnchecked
+	return restart{d, override, d.facts.Scope.Despite(override, override && d.Manual.ClusterOverride)}
 }
+
+func (d decision) asksForOverride() bool { return d.Manual != nil && d.Manual.Override }
 
 // try asks the gate and decides a new stamp. It is the only way to a stamp.
 func (r restart) try() Step {
@@ -52,14 +54,15 @@ func (r restart) try() Step {
 func (r restart) lacking(block *gate.Block) assess.Need {
 	facts := r.facts
 	doubtful := func(budget disruption.Budget) bool { return budget.Doubtful(r.Rollout) }
+	hooksUnread := facts.Release.Pending() && !facts.Release.HooksRead
 	switch {
-	case block != nil && block.Reason == v1alpha1.ReasonHelmInProgress && facts.Release.Pending() && !facts.Release.HooksRead:
+	case block != nil && block.Reason == v1alpha1.ReasonHelmInProgress && hooksUnread:
 		return assess.NeedHooks
 	case block != nil:
 		return assess.NeedNothing
 	case len(facts.Unchecked) > 0:
 		return assess.NeedKeys
-	case r.binding.RespectsBudgets() && !facts.Budgets.PodsRead && slices.ContainsFunc(facts.Budgets.Selecting, doubtful):
+	case r.binding.RespectsBudgets() && !facts.Budgets.Counted && slices.ContainsFunc(facts.Budgets.Selecting, doubtful):
 		return assess.NeedBudgetPods
 	case r.binding.Canaries() > 0 && facts.Peers == nil:
 		return assess.NeedPeers
@@ -78,7 +81,7 @@ func (r restart) pass(input gate.Input) Step {
 		return r.hold(block, input)
 	case r.Rollout.Paused:
 		return r.awaitResume()
-	case len(facts.Unread) > 0 || facts.Unobserved: // Another source may have changed too, or lack a key that new Pods need.
+	case len(facts.Unread)+len(facts.Unobserved) > 0: // Another source may have changed too, or lack a key that new Pods need.
 		unread := cmp.Or(strings.Join(facts.Unread, ", "), "new sources")
 		step := r.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "reading "+unread)
 		step.RecheckAt = r.now.Add(readPause)
@@ -87,8 +90,6 @@ func (r restart) pass(input gate.Input) Step {
 		return Step{Need: assess.NeedLive}
 	case !facts.Room.Asked: // A canary needs its place only until its request shows that it has begun.
 		return Step{Need: assess.NeedRoom, Claim: r.claim(time.Time{}).Leading(input.Canaries.Leads)}
-	case r.Recalled, r.Health.Unknown:
-		return Step{Need: assess.NeedPods}
 	default:
 		return r.stamp(input.Canaries.Role())
 	}
@@ -97,19 +98,19 @@ func (r restart) pass(input gate.Input) Step {
 // stamp puts the restart on record.
 func (r restart) stamp(canary string) Step {
 	due := &v1alpha1.Rollout{
-		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Wish != nil, Canary: canary, Streak: r.streak(),
-		Before: r.Health.Record,
+		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Manual != nil, Canary: canary, Streak: r.streak(),
+		Before: r.Health,
 	}
 	cover(due, r.Changes)
-	same := r.Restart != nil && equality.Semantic.DeepEqual(r.Restart.Covers, due.Covers) &&
-		r.Restart.CoversThrough.Equal(due.CoversThrough)
-	switch {
-	case same && r.Stamp == assess.Decided && r.Stage.Executing():
-		return r.retry()
-	case same && r.Stamp.Unwritten():
-		due.Attempts = r.Restart.Attempts
-	case same && (r.Stamp == assess.Removed || r.Stamp == assess.Replaced):
-		due.Attempts = r.Restart.Attempts + 1
+	if coversTheSame(r.Restart, due) {
+		switch {
+		case r.Stamp == assess.Decided && r.Stage.Executing():
+			return r.retry()
+		case r.Stamp.Unwritten():
+			due.Attempts = r.Restart.Attempts
+		case r.Stamp.Gone():
+			due.Attempts = r.Restart.Attempts + 1
+		}
 	}
 	if due.Attempts > assess.MaxAttempts {
 		return r.end(v1alpha1.PhaseFailed, v1alpha1.ReasonStampRemoved,
@@ -124,6 +125,10 @@ func (r restart) stamp(canary string) Step {
 	r.setCauses(&status, r.Brings)
 	status.CurrentRollout = due
 	return Step{Status: status, Stamp: due.Stamp}
+}
+
+func coversTheSame(last, next *v1alpha1.Rollout) bool {
+	return last != nil && equality.Semantic.DeepEqual(last.Covers, next.Covers) && last.CoversThrough.Equal(next.CoversThrough)
 }
 
 // place says where the stamp goes.
@@ -165,9 +170,9 @@ func (r restart) streak() int32 {
 	switch last := r.last(); {
 	case r.Stamp.Unwritten():
 		return r.Restart.Streak
-	case r.Wish != nil || len(r.Open) == 0:
+	case r.Manual != nil || len(r.Open) == 0:
 		return last.FollowedAt(r.now).Streak
-	default: // The ledger dates only the last change of each source, so the opening stands for the first change.
+	default: // The ledger records only the last change of each source, so the opening stands for the first change.
 		return last.NextStreak(r.facts.Scope.MinInterval(), instant.Latest(r.since(), last.At))
 	}
 }

@@ -32,7 +32,7 @@ func TestARestartThatIsRolledBackIsNotRepeated(t *testing.T) {
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolledBack")
 
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	for range 3 {
 		w.pass(2 * settings.TTL.Seconds())
 		if step := w.decide(); step.Delete || step.Stamp != "" {
@@ -55,7 +55,7 @@ func TestAFailureIsKeptUntilItHasEndedWell(t *testing.T) {
 	w := newWorld(t)
 	w.kick()
 	w.decide()
-	w.facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are available"}
+	w.facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are available"}
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolloutFailed")
 	w.pass(2 * settings.TTL.Seconds())
@@ -78,7 +78,7 @@ func TestARollbackOutlivesAnOldSourceThatComesIntoScope(t *testing.T) {
 	w.restartSlowly()
 	w.undo()
 	w.decide()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	w.pass(600)
 	w.facts.Changes[cfg] = at(-3600) // The dependencySelector was widened.
 	w.decide()
@@ -95,7 +95,7 @@ func TestARollbackOutlivesASourceThatIsGoneForAMoment(t *testing.T) {
 	w.restartSlowly()
 	w.undo()
 	w.decide()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	w.pass(2 * settings.TTL.Seconds())
 	delete(w.facts.Changes, db)
 	if step := w.decide(); step.Delete {
@@ -109,11 +109,11 @@ func TestARollbackOutlivesASourceThatIsGoneForAMoment(t *testing.T) {
 func TestARollbackDuringAPauseIsOneToo(t *testing.T) {
 	w := newWorld(t)
 	w.restartSlowly()
-	w.facts.Evidence.Rollout.Paused = true
+	w.facts.Rollout.Paused = true
 	w.decide()
 	w.pass(45)
 	w.undo()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true} // The template was edited back, and the Deployment resumed.
+	w.facts.Rollout = rollout.State{Complete: true} // The template was edited back, and the Deployment resumed.
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/Paused", "Failed/RolledBack")
 }
@@ -122,11 +122,11 @@ func TestANewTemplateDuringARestartIsNoRollback(t *testing.T) {
 	w := newWorld(t)
 	w.restartSlowly()
 	w.facts.Stamp, w.revision = "", rollout.Revision{}
-	w.facts.Evidence.Rollout = rollout.State{Message: "the Deployment controller has not seen the present spec yet"}
+	w.facts.Rollout = rollout.State{Message: "the Deployment controller has not seen the present spec yet"}
 	w.decide()
 	w.pass(1)
 	w.revision = rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}
-	w.facts.Evidence.Rollout = rollout.State{Message: "0 of 1 replicas are updated"}
+	w.facts.Rollout = rollout.State{Message: "0 of 1 replicas are updated"}
 	w.decide()
 	w.pass(30)
 	w.complete()
@@ -139,11 +139,11 @@ func TestANewTemplateDuringARestartIsNoRollback(t *testing.T) {
 func TestANewTemplateOfAPausedDeploymentTakesNoPlaceOfARestart(t *testing.T) {
 	w := newWorld(t)
 	w.restartSlowly()
-	w.facts.Evidence.Rollout.Paused = true
+	w.facts.Rollout.Paused = true
 	w.decide()
 	w.pass(45)
 	w.facts.Stamp, w.revision = "", rollout.Revision{}
-	w.facts.Evidence.Rollout = rollout.State{Paused: true, Message: "0 of 1 replicas are updated"}
+	w.facts.Rollout = rollout.State{Paused: true, Message: "0 of 1 replicas are updated"}
 	w.decide()
 	if stored.Restarting(&w.status) {
 		t.Error("it counts against the limits until somebody resumes the Deployment")
@@ -154,7 +154,7 @@ func TestANewTemplateOfAPausedDeploymentTakesNoPlaceOfARestart(t *testing.T) {
 func TestANewTemplateAboveAPartitionIsNoRollback(t *testing.T) {
 	w := newWorld(t)
 	w.kick()
-	w.facts.Evidence.Rollout.Partial = true
+	w.facts.Rollout.Partial = true
 	w.decide()
 	w.pass(45)
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-3", CreatedAt: w.now.Truncate(time.Second)}

@@ -18,8 +18,8 @@ import (
 // of it nothing tells how long the rollout has been going on, and that is no sign of a long time.
 func TestARolloutThatHasNotBegunYetIsWaitedFor(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Message: "the controller has not seen the present spec yet"}
-	w.facts.Evidence.RevisionRead = true
+	w.facts.Rollout = rollout.State{Message: "the controller has not seen the present spec yet"}
+	w.revision = rollout.Revision{}
 	w.pass(3600)
 	if step := w.decide(); step.Stamp != "" {
 		t.Errorf("stamped %s into a rollout that begins", step.Stamp)
@@ -39,7 +39,7 @@ func TestAKillBetweenDecisionAndStampWritesTheSameStampOnce(t *testing.T) {
 
 func TestAKillBetweenDecisionAndStampOverAStuckRolloutWritesTheSameStamp(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Message: "stuck"}
+	w.facts.Rollout = rollout.State{Message: "stuck"}
 	w.pass(3600)
 	w.decide()
 	w.pass(10)
@@ -75,7 +75,7 @@ func TestADecisionThatWasNotIssuedCoversNothing(t *testing.T) {
 // A Pod that was lost makes an old rollout incomplete again; its successor reads the present content.
 func TestAnIncompleteRolloutWhosePodsCarryTheChangeIsWaitedFor(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Message: "0 of 1 replicas are available"}
+	w.facts.Rollout = rollout.State{Message: "0 of 1 replicas are available"}
 	w.pass(3600)
 	w.startPods(3660)
 	if step := w.decide(); step.Stamp != "" {
@@ -232,8 +232,8 @@ func TestAForeignStampProvesNothing(t *testing.T) {
 
 func TestARolloutInProgressIsLookedAtAgainWhenItStandsStillAndWhenItIsOverdue(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.CreatedAt = at(50)
-	w.facts.Evidence.Rollout = rollout.State{Message: "stuck"}
+	w.facts.CreatedAt = at(50)
+	w.facts.Rollout = rollout.State{Message: "stuck"}
 	for _, want := range []time.Time{at(50 + 60), at(50 + 6*60), at(50 + 11*60), at(50 + 15*60)} {
 		if w.now = w.decide().RecheckAt; !w.now.Equal(want) {
 			t.Errorf("recheck at %s, want %s", w.now, want)
@@ -304,38 +304,19 @@ func TestAChangeDuringTheRolloutWaitsForTheResume(t *testing.T) {
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.complete()
 	w.startPods(61)
-	w.facts.Evidence.Rollout.Paused = true
+	w.facts.Rollout.Paused = true
 	if step := w.decide(); step.Stamp != "" {
 		t.Errorf("stamped %s while it is paused", step.Stamp)
 	}
-	w.facts.Evidence.Rollout.Paused = false
+	w.facts.Rollout.Paused = false
 	w.kick()
 	w.expect("Executing/Stamping", "WaitingForRollout/Paused", "Executing/Stamping")
 }
 
-// A closed gate is a reason to wait for stale Pods alone. Those found to be stale earlier are looked at again before they are restarted.
-func TestPodsFoundToBeStaleEarlierAreLookedAtAgainOnceTheGateIsOpen(t *testing.T) {
+func TestPodsThatWereReplacedDuringAWaitNeedNoRestart(t *testing.T) {
 	w := newWorld(t)
 	w.manage(true)
-	found := w.decide().Found
-	w.facts.Evidence.Revision, w.facts.Evidence.RevisionRead = &w.revision, true
-	w.facts.Evidence.Earlier = found
-	for name, tc := range map[string]struct {
-		changes freshness.Changes
-		want    assess.Need
-	}{
-		"the same change":           {freshness.Changes{db: at(60)}, assess.NeedNothing},
-		"another one of its source": {freshness.Changes{db: at(70)}, assess.NeedNothing},
-		"a change of another source": {
-			freshness.Changes{db: at(60), {Kind: v1alpha1.ConfigMap, Name: "mail"}: at(70)}, assess.NeedPods,
-		},
-	} {
-		facts := w.facts
-		facts.Changes = tc.changes
-		if step := request.Next(w.status, facts, settings, w.now); step.Need != tc.want {
-			t.Errorf("%s: asks for %v, want %v", name, step.Need, tc.want)
-		}
-	}
+	w.decide()
 	w.manage(false)
 	w.startPods(61)
 	w.decide()

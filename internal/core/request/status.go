@@ -30,10 +30,11 @@ func (d decision) wait(phase v1alpha1.Phase, reason, message string) Step {
 	return Step{Status: d.status(phase, reason, message), RecheckAt: d.LookAt}
 }
 
-// end returns a terminal status, with what the Pods carry in it.
+// end returns a terminal status, which records the changes that the Pods have.
 func (d decision) end(phase v1alpha1.Phase, reason, message string) Step {
 	restart := d.finalRestart(phase, reason)
-	if phase == v1alpha1.PhaseNoLongerRequired && d.WithdrawnBy != "" && d.Situation != assess.Lent {
+	wasWithdrawn := d.WithdrawnBy != "" && !d.TemplateUsedElsewhere
+	if phase == v1alpha1.PhaseNoLongerRequired && wasWithdrawn {
 		reason, message = v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)
 	}
 	status := d.status(phase, reason, message)
@@ -44,22 +45,26 @@ func (d decision) end(phase v1alpha1.Phase, reason, message string) Step {
 	return Step{Status: status, RecheckAt: d.now.Add(d.settings.TTL)}
 }
 
-// finalRestart records which changes the Pods carry at the end. A failed restart covers all changes, since a newer change would have
+// finalRestart records which changes the Pods have at the end. A failed restart covers all changes, since a newer change would have
 // led to another restart.
 func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Rollout {
 	restart, failed := d.Restart.DeepCopy(), phase == v1alpha1.PhaseFailed
-	switch valid := restart != nil && (d.Stamp == assess.Undecided || d.Stamp == assess.OnTemplate); {
+	valid := d.Stamp == assess.OnTemplate
+	if d.Stamp == assess.NoStamp {
+		valid = restart != nil
+	}
+	switch {
 	case reason == v1alpha1.ReasonNotManaged && valid:
 		return restart
 	case reason == v1alpha1.ReasonNotManaged, reason == v1alpha1.ReasonTemplateOnly:
-		return nil // Nothing was judged, and a stamp that is not on the template covers nothing.
+		return nil // Nothing was checked, and a stamp that is not on the template covers nothing.
 	case !valid && !failed:
 		restart = &v1alpha1.Rollout{StartedAt: metav1.NewMicroTime(d.now), Streak: restartOf(d).last().Streak}
 	}
 	cover(restart, d.Changes.And(stored.Coverage(restart).Changes))
 	restart.SilentNodes = d.Except.SilentNodes[:min(len(d.Except.SilentNodes), maxSilentNodes)]
-	if revision := d.facts.Evidence.RevisionName(); revision != "" && !failed {
-		restart.Revision = revision
+	if revision := d.facts.Revision; revision != nil && !failed {
+		restart.Revision = revision.Name
 	}
 	return restart
 }
@@ -76,12 +81,14 @@ func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.
 	if latest := d.Changes.Latest(); !latest.IsZero() {
 		status.LatestObservedDependencyChange = new(metav1.NewMicroTime(latest))
 	}
-	if len(d.Reopens) > 0 { // The conditions date the opening, even if the request ends again at once.
+	if len(d.Reopens) > 0 { // The conditions record the opening, even if the request ends again at once.
 		d.setCauses(&status, d.Reopens)
 		d.setState(&status, v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "")
 	}
 	waits := phase.Waiting() || phase == v1alpha1.PhasePending
-	if len(d.Open) > 0 && (waits || !d.Stage.Executing() && !d.Stage.Ended()) {
+	hadBegun := d.Stage.Executing() || d.Stage.Ended()
+	showsOpenChanges := waits || !hadBegun
+	if showsOpenChanges && len(d.Open) > 0 {
 		d.setCauses(&status, d.Open)
 	}
 	d.setState(&status, phase, reason, message)
@@ -115,7 +122,11 @@ func (d decision) setCauses(status *v1alpha1.KickRequestStatus, changes freshnes
 		since, known := covered[source]
 		for _, key := range slices.Sorted(maps.Keys(d.facts.Keys[source])) {
 			at := d.facts.Keys[source][key]
-			if len(cause.Keys) < maxKeys && (known && at.After(since) || !known && at.Equal(cause.ChangedAt.Time)) {
+			changed := at.Equal(cause.ChangedAt.Time)
+			if known {
+				changed = at.After(since)
+			}
+			if changed && len(cause.Keys) < maxKeys {
 				cause.Keys = append(cause.Keys, key)
 			}
 		}

@@ -44,9 +44,9 @@ func TestMoreSourcesThanTheListHoldsAreCovered(t *testing.T) {
 		w.facts.Changes[source] = at(60)
 		w.references = append(w.references, deps.Reference{Source: source, Readers: []deps.Reader{{Container: "app"}}})
 	}
-	w.facts.Evidence.Rollout.Partial = true
+	w.facts.Rollout.Partial = true
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Partial: true} // the Pod below the partition is still the old one
+	w.facts.Rollout = rollout.State{Complete: true, Partial: true} // the Pod below the partition is still the old one
 	w.decide()
 	if open := stored.Uncovered(&w.status, w.facts.Changes); len(open) > 0 {
 		t.Errorf("%d changes are not covered", len(open))

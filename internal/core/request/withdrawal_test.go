@@ -23,7 +23,7 @@ func TestAWithdrawalLeavesOnlyTheRestartsThatWereDueAnyway(t *testing.T) {
 			w.restartSlowly()
 			w.undo()
 			w.decide()
-			w.facts.Evidence.Rollout = rollout.State{Complete: true}
+			w.facts.Rollout = rollout.State{Complete: true}
 		}, "Failed/Withdrawn"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -55,8 +55,8 @@ func newWorld(t *testing.T) *world {
 	w := &world{t: t, now: at(61), settings: settings, revision: rollout.Revision{Name: "web-1", CreatedAt: at(0)}}
 	w.references = []deps.Reference{{Source: db, Readers: []deps.Reader{{Container: "app"}}}}
 	w.facts.Changes = freshness.Changes{db: at(60)}
-	w.facts.Evidence.CreatedAt = at(-60)
-	w.facts.Evidence.Rollout.Complete = true
+	w.facts.CreatedAt = at(-60)
+	w.facts.Rollout.Complete = true
 	w.startPods(1)
 	w.stragglers = rollout.Stragglers{MovedAt: at(1), Elsewhere: true}
 	w.manage(false)
@@ -73,7 +73,7 @@ func (w *world) manage(suspended bool, restart ...v1alpha1.Restart) {
 }
 
 func (w *world) startPods(seconds float64) {
-	w.pods = []freshness.Pod{{CreatedAt: at(seconds), ArrivedAt: at(seconds)}}
+	w.pods = []freshness.Pod{{CreatedAt: at(seconds), ScheduledAt: at(seconds)}}
 }
 
 func (w *world) readRevision() *rollout.Revision {
@@ -92,10 +92,24 @@ func (w *world) readPods() []freshness.Pod {
 	return pods
 }
 
+// gathered returns the facts with the snapshot, which the controller leaves out for an idle workload.
+func (w *world) gathered() assess.Facts {
+	facts := w.facts
+	facts.Snapshot = freshness.Snapshot{Pods: w.readPods(), Revision: w.readRevision()}
+	if !facts.Rollout.Complete {
+		facts.Stragglers = w.stragglers
+		facts.Stragglers.Down, facts.Stragglers.Unseen = nil, "" // The nodes come with the obstacle.
+	}
+	return facts
+}
+
 // decide runs Next until it needs nothing more, and stores its status.
 func (w *world) decide() request.Step {
 	w.t.Helper()
 	facts := w.facts
+	if !assess.Idle(&w.status, &facts, w.now) {
+		facts = w.gathered()
+	}
 	for range 7 {
 		step := request.Next(w.status, facts, w.settings, w.now)
 		switch step.Need {
@@ -106,13 +120,7 @@ func (w *world) decide() request.Step {
 		case assess.NeedRoom:
 			facts.Room = assess.Room{Asked: true, Full: w.full}
 		case assess.NeedObstacle:
-			facts.Obstacle = assess.Obstacle{Asked: true, Text: w.obstacle}
-		case assess.NeedRevision:
-			facts.Evidence.Revision, facts.Evidence.RevisionRead = w.readRevision(), true
-		case assess.NeedStragglers:
-			facts.Stragglers = &w.stragglers
-		case assess.NeedPods:
-			facts.Evidence.Pods, facts.Evidence.PodsRead = w.readPods(), true
+			facts.Obstacle, facts.Stragglers = assess.Obstacle{Asked: true, Text: w.obstacle}, w.stragglers
 		case assess.NeedNothing:
 			w.checkRepeatable(facts, step)
 			w.status = step.Status
@@ -131,6 +139,9 @@ func (w *world) checkRepeatable(facts assess.Facts, step request.Step) {
 		return
 	}
 	again := request.Next(step.Status, facts, w.settings, w.now)
+	if step.Stamp != "" {
+		again.Status.Progress = step.Status.Progress // The facts still show the rollout that the stamp interrupts.
+	}
 	if diff := cmp.Diff(step.Status, again.Status); again.Need == assess.NeedNothing && diff != "" {
 		w.t.Errorf("a repeated step decides otherwise (-first +second):\n%s", diff)
 	}
@@ -152,13 +163,13 @@ func (w *world) kick() {
 func (w *world) issue(stamp string) {
 	w.stamps = append(w.stamps, stamp)
 	w.facts.Stamp, w.facts.Issued = stamp, stamp
-	w.facts.Evidence.Rollout = rollout.State{Message: "rolling"}
+	w.facts.Rollout = rollout.State{Message: "rolling"}
 	w.revision = rollout.Revision{Name: "web-2", CreatedAt: w.now.Truncate(time.Second)}
 }
 
 // complete ends the rollout, with Pods that start now.
 func (w *world) complete() {
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	w.startPods(w.now.Sub(noon).Truncate(time.Second).Seconds())
 }
 
@@ -176,7 +187,3 @@ func (w *world) expect(steps ...string) {
 		w.t.Errorf("steps (-want +got):\n%s", diff)
 	}
 }
-
-// I6: what a stamp covers is fresh, also when a clock says otherwise and the change lies in the second of the stamp.
-// A list that had to be cut covers what it has no room for: neither a StatefulSet whose partition keeps old Pods running
-// nor changes dated alike are restarted or opened again and again.

@@ -37,7 +37,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	case status.NumberAvailable < desired:
 		state.Message = fmt.Sprintf("%d of %d Pods are available", status.NumberAvailable, desired)
 	default:
-		state.Complete, state.Alone = true, daemonSetAlone(set)
+		state.Complete = true
 		return state
 	}
 	state.Progress = progressOf(status.UpdatedNumberScheduled, desired-status.UpdatedNumberScheduled, status.NumberAvailable)

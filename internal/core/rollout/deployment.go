@@ -3,7 +3,6 @@ package rollout
 import (
 	"fmt"
 	"regexp"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -38,8 +37,6 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 		state.Message = fmt.Sprintf("%d of %d updated replicas are available", status.AvailableReplicas, status.UpdatedReplicas)
 	default:
 		state.Complete = true
-		state.Alone, state.Leaving = deploymentAlone(deployment)
-		state.RevisedBy = progressedBy(status.Conditions)
 		return state
 	}
 	state.Progress = progressOf(status.UpdatedReplicas, status.Replicas-status.UpdatedReplicas, status.AvailableReplicas)
@@ -59,18 +56,6 @@ func deploymentKeeps(strategy *appsv1.DeploymentStrategy, desired int32) int32 {
 		unavailable = max(1, unavailable)
 	}
 	return max(0, desired-unavailable)
-}
-
-// newReplicaSetAvailable is the reason of a Progressing condition that was last written when the rollout had ended.
-const newReplicaSetAvailable = "NewReplicaSetAvailable"
-
-func progressedBy(conditions []appsv1.DeploymentCondition) time.Time {
-	for i := range conditions {
-		if conditions[i].Type == appsv1.DeploymentProgressing && conditions[i].Reason == newReplicaSetAvailable {
-			return conditions[i].LastUpdateTime.Time
-		}
-	}
-	return time.Time{}
 }
 
 // blames finds the ReplicaSet in the message of a rollout that the Deployment controller gave up.

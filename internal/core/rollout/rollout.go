@@ -21,17 +21,13 @@ type State struct {
 	// OnDelete: Pods take a new template only when somebody deletes them.
 	OnDelete bool
 	// Evicts: a restart leaves the template alone and evicts the Pods that were created before EvictsBefore, which is zero for none.
-	// Only the Pods show how far that has come. Unlisted is true until they have been read.
-	Evicts, Unlisted bool
-	EvictsBefore     time.Time
+	// Only the Pods show how far that has come.
+	Evicts       bool
+	EvictsBefore time.Time
 	// Releasing is true while the controller works on the spec, although it may replace no Pod just now.
 	Releasing bool
 	// Partial: a complete rollout still leaves Pods of an older template running (a StatefulSet's partition).
 	Partial bool
-	// Alone: the status proves that a complete rollout has left no old Pod, not even a terminating one.
-	Alone bool
-	// Leaving is true where the status of the workload says that Pods are shutting down, and will say when they are gone.
-	Leaving bool
 	// Progress counts the work of an incomplete rollout. Missing counts the Pods that are not yet updated and available.
 	Progress Progress
 	Missing  int32
@@ -46,10 +42,6 @@ type State struct {
 	Unordered bool
 	// Available: some Pod is available, so all its containers run.
 	Available bool
-	// RevisedBy is a whole second at which the present revision existed, zero if unknown. It only saves looking up the revision.
-	RevisedBy time.Time
-	// Revision names the present revision if the status does, as a StatefulSet's does.
-	Revision string
 	// Message says in words what an incomplete rollout waits for.
 	Message string
 }

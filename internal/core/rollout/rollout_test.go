@@ -43,23 +43,6 @@ func TestOfDeployment(t *testing.T) {
 		want   rollout.State
 	}{
 		"rolled out": {func(*appsv1.Deployment) {}, rollout.State{Available: true, Complete: true}},
-		"rolled out, with no Pod left that is shutting down": {
-			func(d *appsv1.Deployment) { d.Status.TerminatingReplicas = new(int32(0)) },
-			rollout.State{Available: true, Complete: true, Alone: true},
-		},
-		"rolled out, with a Pod that is shutting down": {
-			func(d *appsv1.Deployment) { d.Status.TerminatingReplicas = new(int32(1)) },
-			rollout.State{Available: true, Complete: true, Leaving: true},
-		},
-		"rolled out, with no history to count the Pods of": {
-			func(d *appsv1.Deployment) {
-				d.Status.TerminatingReplicas, d.Spec.RevisionHistoryLimit = new(int32(0)), new(int32(0))
-			},
-			rollout.State{Available: true, Complete: true},
-		},
-		"rolled out, with the time of it": {
-			progressing("NewReplicaSetAvailable", noon), rollout.State{Available: true, Complete: true, RevisedBy: noon},
-		},
 		"rolled out, and its controller has still to say so": {
 			progressing("ReplicaSetUpdated", noon), rollout.State{Available: true, Complete: true},
 		},
@@ -162,26 +145,26 @@ func TestOfStatefulSet(t *testing.T) {
 		change func(*appsv1.StatefulSet)
 		want   rollout.State
 	}{
-		"rolled out": {func(*appsv1.StatefulSet) {}, rollout.State{Revision: "db-2", Available: true, Complete: true, Alone: true}},
+		"rolled out": {func(*appsv1.StatefulSet) {}, rollout.State{Available: true, Complete: true}},
 		"rolled out, and scaled down just now": {
 			func(s *appsv1.StatefulSet) { s.Spec.Replicas = new(int32(2)) },
-			rollout.State{Revision: "db-2", Available: true, Complete: true},
+			rollout.State{Available: true, Complete: true},
 		},
 		"not yet observed": {
 			func(s *appsv1.StatefulSet) { s.Generation = 3 },
-			rollout.State{Revision: "db-2", Available: true, Message: "the StatefulSet controller has not seen the present spec yet"},
+			rollout.State{Available: true, Message: "the StatefulSet controller has not seen the present spec yet"},
 		},
 		"updating": {
 			func(s *appsv1.StatefulSet) { s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1" },
 			rollout.State{
-				Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
+				Available: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
 				Missing: 2, Message: "1 of 3 replicas are updated",
 			},
 		},
 		"the last replica is not ready": {
 			func(s *appsv1.StatefulSet) { s.Status.ReadyReplicas = 2 },
 			rollout.State{
-				Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
+				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
 				Missing: 1, Message: "2 of 3 replicas are ready" + heldUp,
 			},
 		},
@@ -190,7 +173,7 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Status.UpdatedReplicas, s.Status.ReadyReplicas, s.Status.CurrentRevision = 1, 2, "db-1"
 			},
 			rollout.State{
-				Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 1, Remaining: 2},
+				Available: true, Progress: rollout.Progress{Replaced: 1, Remaining: 2},
 				Missing: 2, Message: "1 of 3 replicas are updated" + heldUp,
 			},
 		},
@@ -200,14 +183,14 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Status.ReadyReplicas = 2
 			},
 			rollout.State{
-				Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
+				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2},
 				Missing: 1, Message: "2 of 3 replicas are ready",
 			},
 		},
 		"the revision is not settled": {
 			func(s *appsv1.StatefulSet) { s.Status.CurrentRevision = "db-1" },
 			rollout.State{
-				Revision: "db-2", Available: true, Progress: rollout.Progress{Replaced: 3, Available: 3},
+				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 3},
 				Message: "the StatefulSet controller is finishing the revision db-2",
 			},
 		},
@@ -216,7 +199,7 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Spec.UpdateStrategy = partitioned(2)
 				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1"
 			},
-			rollout.State{Revision: "db-2", Available: true, Complete: true, Partial: true},
+			rollout.State{Available: true, Complete: true, Partial: true},
 		},
 		"above the partition one is missing": {
 			func(s *appsv1.StatefulSet) {
@@ -224,7 +207,7 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1"
 			},
 			rollout.State{
-				Revision: "db-2", Available: true, Partial: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
+				Available: true, Partial: true, Progress: rollout.Progress{Replaced: 1, Available: 1, Remaining: 2},
 				Missing: 1, Message: "1 of 2 replicas are updated",
 			},
 		},
@@ -234,7 +217,7 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 0, "db-1"
 			},
 			rollout.State{
-				Revision: "db-2", Available: true, Partial: true, Progress: rollout.Progress{Remaining: 3},
+				Available: true, Partial: true, Progress: rollout.Progress{Remaining: 3},
 				Message: "2 replicas too many are still running",
 			},
 		},
@@ -243,14 +226,14 @@ func TestOfStatefulSet(t *testing.T) {
 				s.Spec.UpdateStrategy.Type = appsv1.OnDeleteStatefulSetStrategyType
 				s.Status.UpdatedReplicas, s.Status.CurrentRevision = 0, "db-1"
 			},
-			rollout.State{Revision: "db-2", Available: true, Complete: true, OnDelete: true},
+			rollout.State{Available: true, Complete: true, OnDelete: true},
 		},
 		"scaled to zero": {
 			func(s *appsv1.StatefulSet) {
 				s.Spec.Replicas = new(int32(0))
 				s.Status.Replicas, s.Status.UpdatedReplicas, s.Status.ReadyReplicas = 0, 0, 0
 			},
-			rollout.State{Revision: "db-2", Complete: true, Alone: true},
+			rollout.State{Complete: true},
 		},
 	}
 	for name, tc := range cases {
@@ -278,7 +261,7 @@ func TestOfDaemonSet(t *testing.T) {
 		change func(*appsv1.DaemonSet)
 		want   rollout.State
 	}{
-		"rolled out": {func(*appsv1.DaemonSet) {}, rollout.State{Available: true, Complete: true, Alone: true}},
+		"rolled out": {func(*appsv1.DaemonSet) {}, rollout.State{Available: true, Complete: true}},
 		"rolled out, with a Pod left where none is to be": {
 			func(s *appsv1.DaemonSet) { s.Status.NumberMisscheduled = 1 }, rollout.State{Available: true, Complete: true},
 		},
@@ -302,7 +285,7 @@ func TestOfDaemonSet(t *testing.T) {
 		},
 		"no node": {
 			func(s *appsv1.DaemonSet) { s.Status = appsv1.DaemonSetStatus{ObservedGeneration: 2} },
-			rollout.State{Complete: true, Alone: true},
+			rollout.State{Complete: true},
 		},
 		"OnDelete waits for nobody": {
 			func(s *appsv1.DaemonSet) {

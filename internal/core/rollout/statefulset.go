@@ -11,7 +11,7 @@ import (
 func OfStatefulSet(set *appsv1.StatefulSet) State {
 	state := State{
 		OnDelete: set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
-		Partial:  partition(set) > 0, Available: set.Status.ReadyReplicas > 0, Revision: set.Status.UpdateRevision,
+		Partial:  partition(set) > 0, Available: set.Status.ReadyReplicas > 0,
 		Replicas: replicas(set.Spec.Replicas), Unordered: set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
 	}
 	status := &set.Status
@@ -38,7 +38,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	case !state.Partial && status.UpdateRevision != status.CurrentRevision:
 		state.Message = "the StatefulSet controller is finishing the revision " + status.UpdateRevision
 	default:
-		state.Complete, state.Alone = true, statefulSetAlone(set)
+		state.Complete = true
 		return state
 	}
 	state.Progress = progressOf(status.UpdatedReplicas, status.Replicas-status.UpdatedReplicas, status.ReadyReplicas)

@@ -36,7 +36,7 @@ type Stragglers struct {
 type Straggler struct{ Pod, Place string }
 
 // OnlyDown reports whether the rollout would be complete if all nodes were ready.
-func (s *Stragglers) OnlyDown() bool { return s != nil && len(s.Down) > 0 && !s.Elsewhere }
+func (s *Stragglers) OnlyDown() bool { return len(s.Down) > 0 && !s.Elsewhere }
 
 // Stragglers finds the cause of an incomplete rollout among all Pods of the workload. The nodes in down are not ready.
 func (s State) Stragglers(pods []corev1.Pod, present *Revision, down map[string]bool) Stragglers {

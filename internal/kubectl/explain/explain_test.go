@@ -48,13 +48,13 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 			Keys:    map[deps.Source]map[string]time.Time{db: {"password": at(0)}},
 			Writers: map[deps.Source]string{db: "vault", config: "helm"},
 		},
-		Live: true, Room: assess.Room{Asked: true}, Obstacle: assess.Obstacle{Asked: true}, Stragglers: &rollout.Stragglers{Elsewhere: true},
-		Evidence: freshness.Evidence{
-			CreatedAt: at(-3600), Rollout: rollout.State{Complete: true}, RevisionRead: true, PodsRead: true,
+		Live: true, Room: assess.Room{Asked: true}, Obstacle: assess.Obstacle{Asked: true}, Stragglers: rollout.Stragglers{Elsewhere: true},
+		CreatedAt: at(-3600), Rollout: rollout.State{Complete: true},
+		Snapshot: freshness.Snapshot{
 			Revision: &rollout.Revision{Name: "web-1", CreatedAt: at(-1800)},
 			Pods: []freshness.Pod{
-				{Name: "web-1-a", Fetches: references, CreatedAt: at(-1790), ArrivedAt: at(-1790)},
-				{Name: "web-1-b", Fetches: references, CreatedAt: at(30), ArrivedAt: at(30)},
+				{Name: "web-1-a", Fetches: references, CreatedAt: at(-1790), ScheduledAt: at(-1790)},
+				{Name: "web-1-b", Fetches: references, CreatedAt: at(30), ScheduledAt: at(30)},
 			},
 		},
 	}
@@ -106,11 +106,11 @@ var situations = map[string]struct {
 	"no-request":      {situation(), explain.ActionRestart, "Request:    none"},
 	"outside-windows": {situation(manage(nights()), asked), explain.ActionWait, "2026-08-07T02:00:00+02:00"},
 	"quiet":           {situation(manage(gentle()), asked), explain.ActionWait, "CLOSED   quiet period"},
-	"fresh":           {situation(func(in *explain.Input) { in.Facts.Evidence.Pods = in.Facts.Evidence.Pods[1:] }), explain.ActionNothing, "Fresh"},
+	"fresh":           {situation(func(in *explain.Input) { in.Facts.Pods = in.Facts.Pods[1:] }), explain.ActionNothing, "Fresh"},
 	"stuck": {situation(func(in *explain.Input) {
 		stamp := "2026-08-06T12:00:01Z"
-		in.Facts.Stamp, in.Facts.Evidence.Revision.CreatedAt = stamp, at(1)
-		in.Facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are updated"}
+		in.Facts.Stamp, in.Facts.Revision.CreatedAt = stamp, at(1)
+		in.Facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 replicas are updated"}
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseFailed, Conditions: stored.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
 			CompletedAt: &metav1.MicroTime{Time: at(500)}, CurrentRollout: &v1alpha1.Rollout{
@@ -122,30 +122,30 @@ var situations = map[string]struct {
 		}}
 	}), explain.ActionNothing, "Pod web-1-a came to its node at 2026-08-06T11:30:10Z, before the change"},
 	"shutting-down": {situation(func(in *explain.Input) {
-		in.Facts.Evidence.Pods[0].LeavesSince, in.Facts.Evidence.Pods[0].LeavesBy = at(590), at(620)
+		in.Facts.Pods[0].LeavesSince, in.Facts.Pods[0].LeavesBy = at(590), at(620)
 	}, asked), explain.ActionWait, "old ones are still shutting down: web-1-a"},
 	"by-revision": {situation(func(in *explain.Input) {
-		in.Facts.Evidence.Revision.CreatedAt, in.Facts.Evidence.Pods = at(5), in.Facts.Evidence.Pods[1:]
+		in.Facts.Revision.CreatedAt, in.Facts.Pods = at(5), in.Facts.Pods[1:]
 	}), explain.ActionNothing, "the revision"},
 	"recreated-immutable": {situation(func(in *explain.Input) {
-		in.Facts.Reborn, in.Facts.Evidence.Pods = []deps.Source{db}, in.Facts.Evidence.Pods[1:]
+		in.Facts.Reborn, in.Facts.Pods = []deps.Source{db}, in.Facts.Pods[1:]
 	}, asked), explain.ActionNothing, "but Pods may have old content of the Secret db"},
 	"injected": {situation(func(in *explain.Input) {
-		in.Facts.Evidence.Pods = in.Facts.Evidence.Pods[1:]
-		in.Facts.Evidence.Pods[0].Fetches = append([]deps.Reference{
+		in.Facts.Pods = in.Facts.Pods[1:]
+		in.Facts.Pods[0].Fetches = append([]deps.Reference{
 			{Source: deps.Source{Kind: v1alpha1.Secret, Name: "mesh"}}, {Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}},
 		}, in.Facts.References...)
 	}), explain.ActionNothing, "only the Pods name it"},
 	"trusted": {situation(manage(v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}), asked), explain.ActionNothing, "adoption: Trust"},
 	"fresh-but-left-out": {situation(func(in *explain.Input) {
-		in.Facts.Evidence.Pods = in.Facts.Evidence.Pods[1:]
+		in.Facts.Pods = in.Facts.Pods[1:]
 		delete(in.Facts.Changes, config)
 		in.Standings[config] = explain.SourceState{Standing: explain.NotCovered, Detail: "an annotation of Reloader excludes or ignores it"}
 	}, asked), explain.ActionNothing, "each source that KICK follows"},
 	"not-managed": {situation(manage()), explain.ActionNothing, "none selects the workload"},
 	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), asked), explain.ActionWait, "a (suspended)"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {
-		in.Facts.Evidence.Pods = in.Facts.Evidence.Pods[1:]
+		in.Facts.Pods = in.Facts.Pods[1:]
 		in.Facts.Unread = []string{"the ConfigMap settings"}
 		in.Standings[config] = explain.SourceState{Standing: explain.Unread, Detail: "written since KICK last read it"}
 	}, asked), explain.ActionWait, "KICK is about to read the ConfigMap settings"},
@@ -154,9 +154,9 @@ var situations = map[string]struct {
 		in.Standings[db] = explain.SourceState{Standing: explain.Unread, Detail: "written since KICK last read it"}
 	}, asked), explain.ActionWait, "KICK is about to read the Secret db"},
 	"fresh-and-unobserved": {situation(func(in *explain.Input) {
-		in.Facts.Evidence.Pods = in.Facts.Evidence.Pods[1:]
+		in.Facts.Pods = in.Facts.Pods[1:]
 		delete(in.Facts.Changes, config)
-		in.Facts.Unobserved = true
+		in.Facts.Unobserved = []string{"the ConfigMap " + config.Name}
 		in.Standings[config] = explain.SourceState{Standing: explain.Unobserved, Detail: "KICK has yet to read it for the first time"}
 	}, asked), explain.ActionWait, "KICK has yet to read the ConfigMap settings for the first time"},
 	"dry-run":      {situation(manage(v1alpha1.KickPolicySpec{DryRun: true}), asked), explain.ActionWait, "DryRun"},
@@ -168,14 +168,14 @@ var situations = map[string]struct {
 		in.Standings[tls] = explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and new Pods do not start without it"}
 	}, asked), explain.ActionWait, "MissingSource"},
 	"rolling-out": {situation(func(in *explain.Input) {
-		in.Facts.Evidence.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}
-		in.Facts.Evidence.Revision.CreatedAt = at(-60)
+		in.Facts.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}
+		in.Facts.Revision.CreatedAt = at(-60)
 	}, asked), explain.ActionWait, "RolloutInProgress"},
 	"a-cure": {situation(func(in *explain.Input) { // The restart for an earlier password failed, and its only container is down.
 		stamp := at(-1801).Format(time.RFC3339Nano)
 		in.Facts.Stamp = stamp
-		in.Facts.Evidence.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
-		in.Facts.Evidence.Pods = []freshness.Pod{{Name: "web-1-a", Fetches: in.Facts.References, CreatedAt: at(-1790), ArrivedAt: at(-1790)}}
+		in.Facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
+		in.Facts.Pods = []freshness.Pod{{Name: "web-1-a", Fetches: in.Facts.References, CreatedAt: at(-1790), ScheduledAt: at(-1790)}}
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseFailed, Conditions: stored.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
 			CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Covers: []v1alpha1.SourceChange{
@@ -183,7 +183,7 @@ var situations = map[string]struct {
 			}},
 		}}
 	}), explain.ActionRestart, "failed"},
-	"paused": {situation(func(in *explain.Input) { in.Facts.Evidence.Rollout = rollout.State{Paused: true} }, asked), explain.ActionWait, "paused"},
+	"paused": {situation(func(in *explain.Input) { in.Facts.Rollout = rollout.State{Paused: true} }, asked), explain.ActionWait, "paused"},
 	"no-owner": {situation(manage(v1alpha1.KickPolicySpec{GitOps: v1alpha1.GitOps{Provider: v1alpha1.ProviderFlux}}), func(in *explain.Input) {
 		in.Facts.Owners = gitops.Facts{Flux: gitops.Flux{Availability: gitops.Availability{Presence: gitops.Readable}}}
 	}, asked), explain.ActionWait, "OwnerUnknown"},
@@ -209,7 +209,7 @@ var situations = map[string]struct {
 		}}
 	}), explain.ActionRestart, `Manual anna, Secret db; waited 3d (OutsideSchedule); with override; reason: "leaked\npassword"`},
 	"without-the-ledger": {situation(func(in *explain.Input) {
-		in.Facts.Changes, in.Facts.Unobserved, in.Blind = freshness.Changes{}, true, true
+		in.Facts.Changes, in.Blind = freshness.Changes{}, true
 		in.Standings[db] = explain.SourceState{Standing: explain.Unseen, Detail: "when it changed is in the ledger"}
 		in.Unseen = []string{"the ledger, which knows when sources changed: you may not list kickledgers in namespace kick-system"}
 	}), explain.ActionUnknown, "Not seen"},
@@ -217,10 +217,10 @@ var situations = map[string]struct {
 		in.Guessed = true
 		in.Standings[db] = explain.SourceState{Standing: explain.Counts, Detail: "you may not read its metadata; the time is KICK's"}
 	}, asked), explain.ActionUnknown, "you may not check"},
-	"without-the-pods": {situation(func(in *explain.Input) {
-		in.Facts.Evidence.PodsRead, in.Facts.Evidence.Pods = false, nil
+	"without-the-pods": {situation(asked, func(in *explain.Input) {
+		in.PodsUnseen, in.Facts.Pods = true, nil
 		in.Unseen = []string{"what runs under the workload: pods is forbidden"}
-	}, asked), explain.ActionUnknown, "the decision depends on"},
+	}), explain.ActionUnknown, "the decision depends on"},
 }
 
 func TestReportsAsText(t *testing.T) {
@@ -248,7 +248,7 @@ func TestReportsSayWhatTheCoreDecides(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			step := request.Next(tc.in.Request.Status, tc.in.Facts, tc.in.Settings, tc.in.Now)
 			report := explain.Of(tc.in)
-			if reads := len(tc.in.Facts.Unread) > 0 || tc.in.Facts.Unobserved; reads && report.Decision.Phase == "" {
+			if reads := tc.in.Facts.ToRead() != ""; reads && report.Decision.Phase == "" {
 				return // What is decided for now does not last.
 			}
 			if string(step.Status.Phase) != report.Decision.Phase || (step.Stamp != "") != (report.Decision.Action == explain.ActionRestart) {

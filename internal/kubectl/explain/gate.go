@@ -11,7 +11,7 @@ import (
 )
 
 func linksOf(in Input, explanation request.Explanation) []Link {
-	if !in.Facts.Scope.Managed() || explanation.Lends() {
+	if !in.Facts.Scope.Managed() || explanation.TemplateUsedElsewhere {
 		return nil
 	}
 	var links []Link

@@ -35,6 +35,8 @@ type Input struct {
 	Warnings []string
 	// Blind is true if the change times could not be read at all, so that nothing can be decided.
 	Blind bool
+	// PodsUnseen is true if the user may not list the Pods or revisions of the workload, so that nothing can be checked.
+	PodsUnseen bool
 	// Guessed is true if the user may not read some source. It is then unknown whether the source exists and KICK has read it.
 	Guessed bool
 }
@@ -70,7 +72,7 @@ func Of(in Input) Report {
 	r := Report{
 		Namespace: in.Namespace, Workload: strings.ToLower(string(in.Kind)) + "/" + in.Name, Now: in.Now, Unseen: in.Unseen,
 		Policies: in.Facts.Scope.Names(), Force: ForceOf(in.Facts.Scope),
-		Rollout: rolloutOf(in.Facts.Evidence.Rollout.Concerning(in.Facts.Evidence.Revision)),
+		Rollout: rolloutOf(in.Facts.Rollout.Concerning(in.Facts.Revision)),
 		Sources: sourcesOf(in), Warnings: in.Warnings,
 	}
 	if !in.Facts.Scope.Managed() {
@@ -80,24 +82,39 @@ func Of(in Input) Report {
 		r.Request, r.History = requestOf(in.Request), in.Request.Status.History
 	}
 	if !in.Facts.Scope.Managed() && in.Request == nil {
-		r.Verdict = Verdict{Undecided, "not judged: no policy selects the workload"}
+		r.Verdict = Verdict{Outcome: Undecided, Text: "not judged: no policy selects the workload"}
 		r.Decision = Decision{Action: ActionNothing, Message: "no KickPolicy of the namespace selects the workload"}
 		return r
 	}
 	explanation := request.Explain(in.Status(), in.Facts, in.Settings, in.Now)
-	r.Evidence = evidenceOf(explanation.Proofs)
 	if latest := explanation.Changes.Latest(); !latest.IsZero() {
 		r.LatestChange = &latest
 	}
-	r.Verdict = verdictOf(in, explanation.Review)
-	r.FirstSight = explanation.OnFirstSights()
+	r.Gate = linksOf(in, explanation)
+	if unknown := in.unknown(); unknown != "" && !explanation.TemplateUsedElsewhere {
+		r.Evidence, r.Verdict = unchecked(explanation.Changes), Verdict{Outcome: Undecided, Text: unknown}
+		r.Decision = undecidable(in)
+		return r
+	}
+	r.Evidence, r.Verdict, r.FirstSight = evidenceOf(explanation.Proofs), explanation.Verdict(in.LeftOut()), explanation.OnFirstSights()
 	for _, source := range slices.Concat(explanation.Unfollowed, explanation.Standard) {
 		detail := "only the Pods name it; to follow it, annotate the workload with " + deps.ExtraSources + ": " + declaring(in, source)
 		r.Sources = append(r.Sources, Source{Name: source.String(), Standing: NotCovered, Detail: detail})
 	}
-	r.Gate = linksOf(in, explanation)
 	r.Decision = decisionOf(in, explanation)
 	return r
+}
+
+// unknown says why the Pods cannot be checked with the user's permissions, empty if they can.
+func (in Input) unknown() string {
+	switch {
+	case in.Blind:
+		return "the change times of the sources cannot be read"
+	case in.PodsUnseen:
+		return "the Pods cannot be seen"
+	default:
+		return ""
+	}
 }
 
 // ForceOf says whether the policies in scope are Acting, DryRun or Suspended. It is empty for an unmanaged workload.
@@ -183,7 +200,7 @@ func declaring(in Input, source deps.Source) string {
 	return strings.Join(append(entries, source.Entry()), ", ")
 }
 
-func evidenceOf(lines []freshness.Line) []Evidence {
+func evidenceOf(lines freshness.Lines) []Evidence {
 	var evidence []Evidence
 	for _, line := range lines {
 		evidence = append(evidence, Evidence{
@@ -193,7 +210,16 @@ func evidenceOf(lines []freshness.Line) []Evidence {
 	return evidence
 }
 
-func proofText(line freshness.Line) string {
+func unchecked(changes freshness.Changes) (evidence []Evidence) {
+	for _, source := range changes.Newest() {
+		evidence = append(evidence, Evidence{
+			Source: source.String(), ChangedAt: changes[source], Proof: freshness.Unproven, Text: "not proved: the Pods cannot be seen",
+		})
+	}
+	return evidence
+}
+
+func proofText(line *freshness.Line) string {
 	switch line.Proof {
 	case freshness.ByStamp:
 		return "carried: KICK issued the present restartedAt for the state up to " + stamp(line.Bound)
@@ -212,9 +238,6 @@ func proofText(line freshness.Line) string {
 		}
 		return "carried: no Pod that reads it can have older content"
 	default:
-		if len(line.Readings) == 0 {
-			return "not proved: the Pods were not looked at"
-		}
 		return "not proved: a Pod is older than the change"
 	}
 }
@@ -226,86 +249,35 @@ var grounds = map[freshness.Ground]string{
 	freshness.Undisturbed: "with this content, and has run since before the content left",
 }
 
-func readingLines(line freshness.Line) []string {
+func readingLines(line *freshness.Line) []string {
+	if line.Proof != freshness.ByPods && line.Proof != freshness.Unproven {
+		return nil
+	}
 	var lines []string
 	for _, reading := range line.Readings {
-		did, at := "came to its node", reading.ArrivedAt
+		did, at := "came to its node", reading.ScheduledAt
 		if line.Kind == v1alpha1.Manual {
 			did, at = "was created", reading.CreatedAt
 		}
-		text := fmt.Sprintf("Pod %s %s at %s, %s", reading.Pod, did, at.UTC().Format(time.RFC3339), grounds[reading.Ground])
+		text := fmt.Sprintf("Pod %s %s at %s, %s", reading.Name, did, at.UTC().Format(time.RFC3339), grounds[reading.Ground])
 		if reading.Ground == freshness.Unplaced {
-			text = fmt.Sprintf("Pod %s has no node yet, so it has read nothing", reading.Pod)
+			text = fmt.Sprintf("Pod %s has no node yet, so it has read nothing", reading.Name)
 		}
 		lines = append(lines, text)
 	}
 	return lines
 }
 
-// verdictOf puts the review into words.
-func verdictOf(in Input, review assess.Review) Verdict {
-	const lacks = "some Pod does not provably carry the last change of a source it reads"
-	switch older := len(review.Lacked) > 0; {
-	case in.Blind:
-		return Verdict{Undecided, "the change times of the sources cannot be read"}
-	case !in.Facts.Scope.Managed():
-		return Verdict{Undecided, "not judged: no policy selects the workload any more"}
-	case older && !in.Facts.Evidence.PodsRead:
-		return Verdict{Undecided, "the Pods cannot be seen"}
-	case len(review.Proofs) == 0:
-		return Verdict{Undecided, "no change of a source that counts is on record"}
-	case older && !review.Rollout.Complete:
-		return Verdict{Stale, lacks + ", and the rollout is not complete"}
-	case older && len(review.Brings) == 0:
-		return Verdict{Stale, "Pods that the partition keeps on an older template run without the last change, " +
-			"and a restart does not reach them"}
-	case older:
-		return Verdict{Stale, lacks}
-	default:
-		return carriedVerdict(in, review)
-	}
-}
-
-// carriedVerdict is the verdict where no staying Pod is older than a change.
-func carriedVerdict(in Input, review assess.Review) Verdict {
-	const staying = "all Pods that stay carry the last change of each source they read, and "
-	switch {
-	case len(review.Leaving.Pods) > 0:
-		return Verdict{Stale, staying + "old ones are still shutting down: " + strings.Join(review.Leaving.Pods, ", ")}
-	case len(review.Except.Overdue) > 0:
-		return Verdict{Stale, staying + "it is not known whether old ones still run: " + strings.Join(review.Except.Overdue, ", ")}
-	case len(review.Changes) == 0:
-		return Verdict{Fresh, review.Sentence()}
-	case review.Except.Any():
-		return Verdict{Undecided, review.Sentence()}
-	case toRead(in) != "":
-		return Verdict{Undecided, "every change that KICK has read is carried, and " + toRead(in)}
-	case len(review.Brings) > 0:
-		return Verdict{Undecided, "no Pod lacks a change, but one came after the template of a rollout that is not complete"}
-	case len(review.Except.Unready) > 0:
-		return Verdict{Fresh, review.Sentence()}
-	case len(review.Assumed) > 0:
-		return Verdict{Fresh, "some changes are taken as carried because of adoption: Trust, and every running Pod carries the others"}
-	case len(review.Unfollowed)+len(in.LeftOut()) > 0:
-		return Verdict{Fresh, "every running Pod carries the last change of each source that KICK follows"}
-	default:
-		return Verdict{Fresh, "every running Pod carries the last change of each source it reads"}
-	}
-}
-
 func decisionOf(in Input, explanation request.Explanation) Decision {
-	if explanation.Lends() {
+	if explanation.TemplateUsedElsewhere {
 		return Decision{Action: ActionNothing, Reason: v1alpha1.ReasonTemplateOnly, Message: explanation.Sentence()}
-	}
-	if in.Blind {
-		return Decision{Action: ActionUnknown, Message: "the decision depends on the ledger" + quoteRequest(in.Request)}
 	}
 	if in.Request == nil && explanation.Situation == assess.AtRest {
 		return withoutRequest(in)
 	}
 	step := explanation.Step
 	if step.Need != assess.NeedNothing {
-		return Decision{Action: ActionUnknown, Message: "the decision depends on objects that could not be read" + quoteRequest(in.Request)}
+		return undecidable(in)
 	}
 	ready := step.Status.Ready()
 	decision := Decision{Action: ActionWait, Phase: string(step.Status.Phase), Reason: ready.Reason, Message: ready.Message}
@@ -315,8 +287,8 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 			quoteRequest(in.Request)}
 	case step.Stamp != "":
 		decision.Action = ActionRestart
-	case toRead(in) != "" && provisional(step.Status.Phase, decision.Reason):
-		return Decision{Action: ActionWait, Message: toRead(in)}
+	case in.Facts.ToRead() != "" && provisional(step.Status.Phase, decision.Reason):
+		return Decision{Action: ActionWait, Message: in.Facts.ToRead()}
 	case step.Status.Phase.Terminal():
 		decision.Action = ActionNothing
 	case decision.Reason == v1alpha1.ReasonRollingOut:
@@ -328,12 +300,20 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 	return decision
 }
 
+func undecidable(in Input) Decision {
+	missing := "objects that could not be read"
+	if in.Blind {
+		missing = "the ledger"
+	}
+	return Decision{Action: ActionUnknown, Message: "the decision depends on " + missing + quoteRequest(in.Request)}
+}
+
 // withoutRequest is the decision for a workload that needs no request.
 func withoutRequest(in Input) Decision {
 	switch {
-	case toRead(in) != "":
-		return Decision{Action: ActionWait, Message: toRead(in)}
-	case !in.Facts.Evidence.Rollout.Complete:
+	case in.Facts.ToRead() != "":
+		return Decision{Action: ActionWait, Message: in.Facts.ToRead()}
+	case !in.Facts.Rollout.Complete:
 		return Decision{Action: ActionNothing, Message: "a change leads to a request; Pods are judged when the rollout is complete"}
 	default:
 		return Decision{Action: ActionNothing, Message: "there is no request, and none is needed; the next change leads to one"}
@@ -343,20 +323,6 @@ func withoutRequest(in Input) Decision {
 // provisional reports whether reading a source may change this state: the request may reopen, or a missing key may appear.
 func provisional(phase v1alpha1.Phase, reason string) bool {
 	return phase.Terminal() || reason == v1alpha1.ReasonMissingSource
-}
-
-// toRead names the sources that KICK has to read before its decision is final, empty for none.
-func toRead(in Input) string {
-	if len(in.Facts.Unread) > 0 {
-		return "KICK is about to read " + strings.Join(in.Facts.Unread, ", ")
-	}
-	for _, reference := range in.Facts.References {
-		// Without the ledger, no source has this standing.
-		if in.Standings[reference.Source].Standing == Unobserved {
-			return fmt.Sprintf("KICK has yet to read the %s %s for the first time", reference.Kind, reference.Name)
-		}
-	}
-	return ""
 }
 
 // quoteRequest quotes the status of the request.

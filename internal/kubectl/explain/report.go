@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 )
 
@@ -85,21 +86,15 @@ type Evidence struct {
 	Lines     []string        `json:"lines,omitempty"`
 }
 
-// Outcome of the judgement of the Pods.
-type Outcome string
-
-// The outcomes.
+// The outcomes of a verdict.
 const (
-	Fresh     Outcome = "Fresh"
-	Stale     Outcome = "Stale"
-	Undecided Outcome = "Undecided"
+	Fresh     = assess.OutcomeFresh
+	Stale     = assess.OutcomeStale
+	Undecided = assess.OutcomeUndecided
 )
 
-// Verdict on the Pods.
-type Verdict struct {
-	Outcome Outcome `json:"outcome"`
-	Text    string  `json:"text"`
-}
+// Verdict is the core's result for the Pods.
+type Verdict = assess.Verdict
 
 // Link is one link of the gate.
 type Link struct {

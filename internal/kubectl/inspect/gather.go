@@ -41,13 +41,13 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 	if err != nil {
 		return explain.Input{}, err
 	}
-	noteMounts(target, &gathered, sources.bySource)
+	noteMounts(target, &gathered, sources.bySource, r.podsUnseen)
 	blind := r.noteMissingLedger(gathered, known.fromRequest)
 	return explain.Input{
 		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
 		Settings: Settings(i.installed), Request: present, Facts: gathered,
 		Standings: sources.bySource, Unseen: append(r.notes, sources.unlisted()...), Blind: blind, Guessed: sources.guessed,
-		Warnings: sources.warnings,
+		Warnings: sources.warnings, PodsUnseen: r.podsUnseen,
 	}, nil
 }
 
@@ -57,6 +57,8 @@ type factReader struct {
 	target  *workload.Workload
 	request *v1alpha1.KickRequest
 	notes   []string
+	// podsUnseen is true if the user may not list the Pods or the revisions.
+	podsUnseen bool
 }
 
 func (r *factReader) note(format string, args ...any) {
@@ -71,18 +73,21 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 		g.Facts.RequestGeneration, g.Facts.Manual = r.request.Generation, r.request.Spec.Manual
 		g.Facts.Denied, g.Request = r.denied(), &r.request.Status
 	}
-	if err := cmp.Or(refresh(ctx, g), g.AskRunner(ctx), g.AskBudgets(ctx), r.askRelease(ctx, g), r.askKeys(ctx, g)); err != nil {
+	if err := cmp.Or(g.Refresh(ctx), g.AskBudgets(ctx), r.askRelease(ctx, g), r.askKeys(ctx, g)); err != nil {
 		return assess.Facts{}, err
 	}
 	g.Facts.Live, g.Facts.Writes, g.Facts.Hazard = true, r.target.Writes(), r.target.Manifest().Hazard()
-	g.Facts.Unobserved = g.Facts.Unobserved && r.HasLedger() // Only the ledger shows whether a source is unobserved.
-	r.askOwners(ctx, g)
-	needs := []assess.Need{assess.NeedRevision, assess.NeedPods, assess.NeedBudgetPods, assess.NeedHooks}
-	if !g.Facts.Evidence.Rollout.Complete {
-		needs = append(needs, assess.NeedObstacle, assess.NeedStragglers)
+	if !r.HasLedger() {
+		g.Facts.Unobserved = nil // Only the ledger shows whether KICK has read a source.
 	}
-	for _, need := range needs {
-		err := g.Supply(ctx, need)
+	r.askOwners(ctx, g)
+	snapshotErr := g.ReadSnapshot(ctx)
+	r.podsUnseen = snapshotErr != nil
+	failures := []error{snapshotErr, g.Supply(ctx, assess.NeedBudgetPods), g.Supply(ctx, assess.NeedHooks)}
+	if !g.Facts.Rollout.Complete && !r.podsUnseen {
+		failures = append(failures, g.Supply(ctx, assess.NeedObstacle))
+	}
+	for _, err := range failures {
 		switch {
 		case apierrors.IsForbidden(err):
 			r.note("what runs under the workload: %s", reasonOf(err))

@@ -1,12 +1,8 @@
 package inspect
 
 import (
-	"context"
 	"slices"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-
-	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/csi"
@@ -15,17 +11,8 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
-// refresh takes the first facts. The Pods may be among them, and read notes later if the user may not list them.
-func refresh(ctx context.Context, g *facts.Gathering) error {
-	err := g.Refresh(ctx)
-	if apierrors.IsForbidden(err) && len(g.Facts.Mounts) > 0 {
-		return nil
-	}
-	return err
-}
-
 // noteMounts says for each class of the Secrets Store CSI driver what the statuses of the Pods show.
-func noteMounts(target *workload.Workload, gathered *assess.Facts, states map[deps.Source]explain.SourceState) {
+func noteMounts(target *workload.Workload, gathered *assess.Facts, states map[deps.Source]explain.SourceState, podsUnseen bool) {
 	for _, class := range target.Classes() {
 		if !slices.ContainsFunc(gathered.Mounts, func(mount csi.Finding) bool { return mount.Class.Source == class.Source }) {
 			gathered.References = append(slices.Clip(gathered.References), class)
@@ -41,7 +28,7 @@ func noteMounts(target *workload.Workload, gathered *assess.Facts, states map[de
 			state.Detail = "the files have changed under " + words.Some(mount.Stale)
 		case mount.Doubt != "":
 			state = explain.SourceState{Standing: explain.Unseen, Detail: "KICK cannot tell whether it has rotated: " + mount.Doubt}
-		case !gathered.Evidence.PodsRead:
+		case podsUnseen:
 			state = explain.SourceState{Standing: explain.Unseen, Detail: "only the Pods show its rotations"}
 		}
 		states[mount.Class.Source] = state

@@ -9,7 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
-// Ending says how the Pods came to carry the changes.
+// Ending says how the Pods got the changes.
 type Ending int
 
 // The endings.
@@ -17,15 +17,18 @@ const (
 	NoRestartNeeded Ending = iota
 	RestartComplete
 	CompleteAfterAll
-	ReplacedByHand
+	ReplacedManually
 )
 
 // ownEnding is the ending of KICK's own restart.
 func ownEnding(s *subject) Ending {
-	switch history := s.status.History; {
+	history := s.status.History
+	inHistory := s.Restart != nil && s.Restart.Draft == nil
+	hadFailed := len(history) > 0 && history[0].Failure != ""
+	switch {
 	case s.Rollout.OnDelete:
-		return ReplacedByHand
-	case s.Stage == stored.Failed, len(history) > 0 && history[0].Failure != "" && s.Restart != nil && s.Restart.Draft == nil:
+		return ReplacedManually
+	case s.Stage == stored.Failed, inHistory && hadFailed:
 		return CompleteAfterAll
 	default:
 		return RestartComplete
@@ -40,10 +43,10 @@ var endings = map[Ending]struct{ claim, done string }{
 	NoRestartNeeded:  {"every running Pod%s carries the latest change", "no Pod is older than the latest change"},
 	RestartComplete:  {"the restart is complete and every Pod%s carries the change", "the restart is complete"},
 	CompleteAfterAll: {"the restart is complete after all, and every Pod%s carries the change", "the restart is complete after all"},
-	ReplacedByHand:   {"every Pod%s was replaced and carries the change", "the Pods were replaced"},
+	ReplacedManually: {"every Pod%s was replaced and carries the change", "the Pods were replaced"},
 }
 
-// Exceptions are the Pods of which nothing is claimed.
+// Exceptions are the Pods that KICK cannot verify.
 type Exceptions struct {
 	// Partition is true if Pods below a partition may lack a change.
 	Partition bool
@@ -64,7 +67,7 @@ func (e Exceptions) Any() bool {
 	return e.Partition || len(e.SilentNodes)+len(e.Overdue)+len(e.Reborn)+len(e.Doubts) > 0
 }
 
-// Caveat says why no Pod provably carries the reborn sources, empty if there is none.
+// Caveat says why no Pod provably has the recreated sources, empty if there is none.
 func (e Exceptions) Caveat() string {
 	if len(e.Reborn) == 0 {
 		return ""
@@ -77,10 +80,10 @@ func (e Exceptions) Caveat() string {
 		"serves its old copy while any Pod on its node uses the name; give the source a new name"
 }
 
-// Sentence says what the Pods carry, with all exceptions. The request, explain and wait all end with it.
+// Sentence says which changes the Pods have, with all exceptions. The request, explain and wait all end with it.
 func (a Assessment) Sentence() string {
-	if a.Lends() {
-		return a.subject.lending()
+	if a.TemplateUsedElsewhere {
+		return templateUse(a.subject)
 	}
 	if pods := a.Except.Unready; len(pods) > 0 {
 		return a.claim() + "; Pods that were down before the restart or were added since are not ready: " + words.Some(pods)

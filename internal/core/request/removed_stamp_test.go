@@ -32,7 +32,7 @@ func TestARemovedStampNamesWhoWroteTheWorkloadSince(t *testing.T) {
 			w.decide()
 			w.facts.Writes = test.writes
 			w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-			w.facts.Evidence.Rollout = rollout.State{Complete: true}
+			w.facts.Rollout = rollout.State{Complete: true}
 			w.decide()
 			if message := w.status.Conditions[0].Message; !strings.Contains(message, test.want) {
 				t.Errorf("message %q, want %q in it", message, test.want)
@@ -47,7 +47,7 @@ func TestARemovedStampNamesTheCauseThatTheManifestShows(t *testing.T) {
 	w.decide()
 	w.facts.Hazard = gitops.Hazard{Cause: "the cause", Remedy: "its remedy"}
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	if message := w.status.Conditions[0].Message; !strings.Contains(message, "the cause: its remedy") || strings.Contains(message, "exclude") {
 		t.Errorf("the message is %q", message)
@@ -59,7 +59,7 @@ func TestARemovedStampNamesTheOwnerOfTheWorkload(t *testing.T) {
 	w.kick()
 	w.decide()
 	w.facts.Owner, w.facts.Stamp, w.revision = "Keycloak sso", "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	if message := w.status.Conditions[0].Message; !strings.Contains(message, "Keycloak sso owns the workload") {
 		t.Errorf("message %q", message)

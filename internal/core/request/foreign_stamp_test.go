@@ -11,7 +11,7 @@ import (
 // restartByHand is what kubectl rollout restart does, with a local time in whole seconds.
 func (w *world) restartByHand() {
 	w.facts.Stamp = w.now.In(time.FixedZone("", 2*60*60)).Format(time.RFC3339)
-	w.facts.Evidence.Rollout = rollout.State{Message: "rolling"}
+	w.facts.Rollout = rollout.State{Message: "rolling"}
 	w.revision = rollout.Revision{Name: "by-hand", CreatedAt: w.now.Truncate(time.Second)}
 }
 

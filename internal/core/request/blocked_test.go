@@ -246,7 +246,7 @@ func TestARolloutThatHasNotBegunIsNotOverdue(t *testing.T) {
 func TestSomebodyElsesStuckRolloutHoldsAChangeBackAsLongAsThePolicySays(t *testing.T) {
 	w := newWorld(t)
 	w.manageBy(v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{RolloutDeadline: lasting(2 * time.Minute)}})
-	w.facts.Evidence.Rollout = rollout.State{Message: "stuck"}
+	w.facts.Rollout = rollout.State{Message: "stuck"}
 	w.decide()
 	w.pass(60)
 	w.kick()
@@ -278,7 +278,7 @@ func TestARemovedStampIsWrittenAgainWithoutRegardToTheInterval(t *testing.T) {
 	w.kick()
 	w.decide()
 	w.facts.Stamp, w.revision = "", rollout.Revision{Name: "web-1", CreatedAt: at(0)}
-	w.facts.Evidence.Rollout = rollout.State{Complete: true}
+	w.facts.Rollout = rollout.State{Complete: true}
 	w.decide()
 	w.pass(10)
 	w.kick()

@@ -20,10 +20,7 @@ func leaving(p freshness.Pod) freshness.Pod {
 func TestAPodThatShutsDownNeedsNoRestart(t *testing.T) {
 	changes := freshness.Changes{db: at(25)}
 	e := evidence(pods(leaving(pod(20)), pod(30)))
-	if got := freshness.Judge(changes, e); got.Outcome != freshness.Fresh {
-		t.Errorf("verdict %v", got)
-	}
-	for _, line := range freshness.Explain(changes, e) {
+	for _, line := range check(changes, e) {
 		if line.Proof != freshness.ByPods || len(line.Readings) != 1 {
 			t.Errorf("%s is explained as proved by %s with %v", line.Source, line.Proof, line.Readings)
 		}
@@ -39,16 +36,16 @@ func TestAPodThatShutsDownLingersWhileItMayLackAChange(t *testing.T) {
 		"it arrived before the change":           {freshness.Changes{db: at(25)}, leaving(pod(20)), true},
 		"it arrived before one of the changes":   {freshness.Changes{db: at(25), cfg: at(10)}, leaving(pod(20)), true},
 		"it arrived after the changes":           {freshness.Changes{db: at(15), cfg: at(20)}, leaving(pod(20)), false},
-		"it reads nothing that has changed":      {freshness.Changes{db: at(25)}, leaving(freshness.Pod{ArrivedAt: at(20)}), false},
-		"it arrived before a person's wish":      {freshness.Changes{wish: at(25)}, leaving(pod(20)), true},
+		"it reads nothing that has changed":      {freshness.Changes{db: at(25)}, leaving(freshness.Pod{ScheduledAt: at(20)}), false},
+		"it arrived before a person's wish":      {freshness.Changes{manual: at(25)}, leaving(pod(20)), true},
 		"it stays, and is the verdict's concern": {freshness.Changes{db: at(25)}, pod(20), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var want []freshness.Pod
+			var want []*freshness.Pod
 			if tc.want {
-				want = []freshness.Pod{tc.pod}
+				want = []*freshness.Pod{&tc.pod}
 			}
-			if diff := cmp.Diff(want, freshness.Lingering(tc.changes, evidence(pods(pod(30), tc.pod))), cmpopts.EquateEmpty()); diff != "" {
+			if diff := cmp.Diff(want, check(tc.changes, evidence(pods(pod(30), tc.pod))).Terminating(), cmpopts.EquateEmpty()); diff != "" {
 				t.Errorf("lingering Pods (-want +got):\n%s", diff)
 			}
 		})

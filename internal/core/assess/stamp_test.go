@@ -12,10 +12,10 @@ func TestWhereTheStampStands(t *testing.T) {
 	for name, tc := range map[string]struct {
 		record *v1alpha1.Rollout
 		facts  Facts
-		want   Standing
+		want   StampState
 	}{
-		"nothing is on record":                {nil, Facts{Stamp: earlier}, Undecided},
-		"the request ended without a restart": {&v1alpha1.Rollout{}, Facts{}, Undecided},
+		"nothing is on record":                {nil, Facts{Stamp: earlier}, NoStamp},
+		"the request ended without a restart": {&v1alpha1.Rollout{}, Facts{}, NoStamp},
 		"it is not written yet":               {&v1alpha1.Rollout{Stamp: ours}, Facts{Stamp: earlier}, Decided},
 		"another restart came first":          {&v1alpha1.Rollout{Stamp: ours}, Facts{Stamp: later}, Preempted},
 		"only the template shows it":          {&v1alpha1.Rollout{Stamp: ours}, Facts{Stamp: ours}, OnTemplate},
@@ -25,7 +25,7 @@ func TestWhereTheStampStands(t *testing.T) {
 		"a future date took its place":        {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: future}, Removed},
 		"other text took its place":           {&v1alpha1.Rollout{Stamp: ours, Issued: true}, Facts{Stamp: "now"}, Removed},
 	} {
-		if got := standingOf(tc.record, &tc.facts, stored.TimeOf(later)); got != tc.want {
+		if got := stampStateOf(tc.record, &tc.facts, stored.TimeOf(later)); got != tc.want {
 			t.Errorf("%s: standing %d, want %d", name, got, tc.want)
 		}
 	}

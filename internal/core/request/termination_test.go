@@ -8,10 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
-	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
@@ -20,7 +18,7 @@ import (
 func (w *world) replaceOne(started, grace float64) {
 	w.complete()
 	old := freshness.Pod{
-		Name: "web-1-x", CreatedAt: at(started), ArrivedAt: at(started),
+		Name: "web-1-x", CreatedAt: at(started), ScheduledAt: at(started),
 		LeavesSince: w.now, LeavesBy: w.now.Add(time.Duration(grace) * time.Second),
 	}
 	w.pods = append(w.pods, old)
@@ -74,7 +72,7 @@ func TestWhatIsSaidOfPodsThatShutDown(t *testing.T) {
 			func(w *world) { w.replaceOne(61, 30) }, "NoLongerRequired/AlreadyFresh", "every running Pod carries the latest change",
 		},
 		"an old one beside one that stays": {
-			func(w *world) { w.replaceOne(1, 30); w.pods[0].ArrivedAt = at(1) }, "Executing/Stamping", "",
+			func(w *world) { w.replaceOne(1, 30); w.pods[0].ScheduledAt = at(1) }, "Executing/Stamping", "",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -90,49 +88,18 @@ func TestWhatIsSaidOfPodsThatShutDown(t *testing.T) {
 	}
 }
 
-// Most old Pods are gone a moment after the new ones have taken over, and the status of a Deployment tells: no list of Pods is needed.
-func TestPodsThatTheWorkloadSaysAreLeavingAreListedOnlyIfTheyTakeLong(t *testing.T) {
-	w := newWorld(t)
-	w.kick()
-	w.pass(5)
-	w.replaceOne(1, 300)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Leaving: true}
-	next := func() assess.Need { return request.Next(w.status, w.facts, settings, w.now).Need }
-	if need := next(); need != assess.NeedNothing {
-		t.Errorf("at first it asks for %v", need)
-	}
-	w.decide()
-	w.pass(5)
-	if need := next(); need != assess.NeedPods {
-		t.Errorf("later it asks for %v", need)
-	}
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, Alone: true}
-	if need := next(); need != assess.NeedRevision {
-		t.Errorf("once they are gone it asks for %v", need)
-	}
-}
-
 func TestPodsReplacedByHandAreSeenOffToo(t *testing.T) {
 	w := newWorld(t)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.kick()
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.pass(10)
 	w.replaceOne(1, 30)
-	w.facts.Evidence.Rollout = rollout.State{Complete: true, OnDelete: true}
+	w.facts.Rollout = rollout.State{Complete: true, OnDelete: true}
 	w.decide()
 	w.pods = w.pods[:1]
 	w.decide()
 	w.expect("Executing/Stamping", "Executing/AwaitingManualReplacement", "Succeeded/Succeeded")
-}
-
-// Most workloads of an adopted cluster are younger than their sources. Before Kubernetes 1.35 their status does not count terminating Pods.
-func TestAWorkloadYoungerThanItsChangesEndsWithoutAListOfPods(t *testing.T) {
-	w := newWorld(t)
-	w.facts.Evidence = freshness.Evidence{Rollout: rollout.State{Complete: true}, NoneOlder: w.facts.Changes.Latest()}
-	if step := request.Next(w.status, w.facts, settings, w.now); step.Status.Phase != v1alpha1.PhaseNoLongerRequired {
-		t.Errorf("phase %q, need %v", step.Status.Phase, step.Need)
-	}
 }
 
 func TestNothingIsClaimedOfASourceThatReplacedAnImmutableOne(t *testing.T) {

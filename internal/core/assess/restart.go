@@ -3,7 +3,6 @@ package assess
 import (
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
@@ -28,13 +27,10 @@ func ownRollout(s *subject) Assessment {
 	case s.Rollout.Paused:
 		return s.is(PausedMidway)
 	}
-	a, wish := underWay(s), judgeWish(s)
-	if needFor[wish.Outcome] != NeedNothing {
-		return s.needs(needFor[wish.Outcome])
-	}
-	if a.Situation == OwnRollout && wish.Outcome == freshness.Stale {
-		a.Situation = WishedMidway
-		return callFor(a, freshness.JudgeTemplate(s.Changes, s.evidence))
+	a := underWay(s)
+	if a.Situation == OwnRollout && manualOvertakes(s) {
+		a.Situation = ManualMidway
+		return needsRestart(a, s.results.Of(s.Changes).NotInTemplate())
 	}
 	return a
 }
@@ -45,8 +41,8 @@ func underWay(s *subject) Assessment {
 		return s.until(OwnRollout, slow)
 	}
 	switch pace := paceOf(s, ownStep); {
-	case pace.need != NeedNothing:
-		return s.needs(pace.need)
+	case pace.unexplained:
+		return s.needs(NeedObstacle)
 	case pace.stuck:
 		return ownStuck(s.paced(pace))
 	default:
@@ -54,33 +50,27 @@ func underWay(s *subject) Assessment {
 	}
 }
 
-// replacement follows a rollout whose Pods somebody else replaces, so it has no deadline. Pods that come later start from the present
+// replacement follows a rollout whose Pods somebody else replaces, so it has no deadline. Pods that come later start with the current
 // content anyway, so a change during the wait needs no further stamp.
 func replacement(s *subject) Assessment {
-	if !s.Rollout.Complete {
-		return s.is(AwaitingReplacement)
-	}
 	changes := s.andCovered()
-	switch verdict := freshness.Judge(changes, s.evidence); verdict.Outcome {
-	case freshness.Stale:
+	if !s.Rollout.Complete || len(s.undelivered(changes)) > 0 {
 		return s.is(AwaitingReplacement)
-	case freshness.Fresh:
-		return carried(s, changes, ownEnding(s))
-	default:
-		return s.needs(needFor[verdict.Outcome])
 	}
+	return upToDate(s, changes, ownEnding(s))
 }
 
-// ownStuck assesses a rollout of KICK's that makes no progress. A newer change may be the cure, and calls for a restart.
+// ownStuck assesses a rollout of KICK's that makes no progress. A newer change may fix it, and needs a restart if a Pod lacks that change.
+// Pods that were replaced or have waited for the change get one deadline to become ready.
 func ownStuck(s *subject) Assessment {
-	switch verdict := freshness.JudgeTemplate(s.Changes, s.evidence); verdict.Outcome {
-	case freshness.Stale:
-		return callFor(s.is(Stale), verdict)
-	case freshness.Fresh:
-		return stuck(s)
-	default:
-		return s.needs(needFor[verdict.Outcome])
+	newer := s.results.Of(s.Changes).NotInTemplate()
+	if stale := newer.NotInPods(); len(stale) > 0 {
+		return needsRestart(s.is(Stale), stale)
 	}
+	if deadline := newer.Changes().Latest().Add(s.facts.Scope.RolloutDeadline()); s.now.Before(deadline) {
+		return s.until(OwnRollout, deadline)
+	}
+	return stuck(s)
 }
 
 // stuck makes sure that the failure can name its cause.
@@ -96,7 +86,8 @@ func stuck(s *subject) Assessment {
 func stampGone(s *subject) Assessment {
 	late := !s.now.Before(s.Restart.StartedAt.Add(quickRollout))
 	midway := s.Stage == stored.RollingOut || s.Stage == stored.PausedMidway
-	if s.Stamp == Removed && late && midway && len(s.Open) == 0 {
+	byPerson := s.Stamp == Removed && late && midway
+	if byPerson && len(s.Open) == 0 {
 		return takenBack(s)
 	}
 	pause := removalPause
@@ -109,22 +100,17 @@ func stampGone(s *subject) Assessment {
 	return unstamped(s.issued())
 }
 
-// takenBack assesses a restart whose stamp a person has removed. That was a rollback unless the new template brings the change.
+// takenBack assesses a restart whose stamp a person has removed. That was a rollback unless the new template delivers the change.
 func takenBack(s *subject) Assessment {
+	lacked := s.results.Of(s.Changes).NotInPods()
 	switch {
-	case !s.evidence.RevisionRead:
-		return s.needs(NeedRevision)
-	case s.evidence.Revision == nil && s.Rollout.Paused:
+	case s.facts.Revision == nil && s.Rollout.Paused:
 		return unstamped(s) // A new template has no revision before the Deployment is resumed.
-	case s.evidence.Revision == nil:
-		return underWay(s) // The workload controller has yet to see the template, which may be a new one.
-	}
-	switch verdict := judge(s.Changes, s.evidence); verdict.Outcome {
-	case freshness.Stale:
+	case s.facts.Revision == nil:
+		return underWay(s) // The workload's controller has yet to see the template, which may be a new one.
+	case len(lacked.NotInTemplate()) > 0:
 		return s.is(RolledBack)
-	case freshness.Fresh:
-		return unstamped(s)
 	default:
-		return s.needs(needFor[verdict.Outcome])
+		return unstamped(s)
 	}
 }

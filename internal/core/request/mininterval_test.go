@@ -86,7 +86,7 @@ func TestAChangeLongAfterAFailureIsTheFirstOfItsKind(t *testing.T) {
 	w.pass(10)
 	w.kick()
 	w.decide()
-	w.facts.Evidence.Rollout.Failed = true
+	w.facts.Rollout.Failed = true
 	w.decide()
 	w.pass(2 * 3600)
 	w.facts.Changes[db] = w.now

@@ -3,21 +3,23 @@ package assess
 import (
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// Standing says where the stamp of the restart on record is.
-type Standing int
+// StampState says where the stamp of the restart on record is.
+type StampState int
 
 const (
-	// Undecided means that no restart is on record.
-	Undecided Standing = iota
+	// NoStamp means that no restart is on record.
+	NoStamp StampState = iota
 	// Decided means that the restart is on record, and its stamp has not been on the template.
 	Decided
 	// Preempted means that a later stamp reached the template first, from a person or another replica.
 	Preempted
-	// OnTemplate means that the template carries the stamp. Only the template can prove that, never the status.
+	// OnTemplate means that the template has the stamp. Only the template can prove that, never the status.
 	OnTemplate
 	// Removed means that the stamp was on the template and is gone.
 	Removed
@@ -25,12 +27,13 @@ const (
 	Replaced
 )
 
-func standingOf(record *v1alpha1.Rollout, facts *Facts, now time.Time) Standing {
+func stampStateOf(record *v1alpha1.Rollout, facts *Facts, now time.Time) StampState {
 	if record == nil || record.Stamp == "" {
-		return Undecided
+		return NoStamp
 	}
 	ours, present := stored.TimeOf(record.Stamp), stored.TimeOf(facts.Stamp)
-	later := !ours.IsZero() && present.After(ours) && !present.After(now)
+	plausible := !ours.IsZero() && !present.After(now)
+	later := plausible && present.After(ours)
 	issued := record.Issued || record.Stamp == facts.Issued
 	switch {
 	case record.Stamp == facts.Stamp:
@@ -47,14 +50,20 @@ func standingOf(record *v1alpha1.Rollout, facts *Facts, now time.Time) Standing 
 }
 
 // Unwritten reports whether the restart was decided and never made.
-func (s Standing) Unwritten() bool { return s == Decided || s == Preempted }
+func (s StampState) Unwritten() bool { return s == Decided || s == Preempted }
+
+// Gone reports whether the stamp was on the template and no longer is.
+func (s StampState) Gone() bool { return s == Removed || s == Replaced }
 
 // Written reports whether the stamp is on the template, or has been.
-func (s Standing) Written() bool { return s >= OnTemplate }
+func (s StampState) Written() bool { return s >= OnTemplate }
 
 // Unsettled reports whether a restart is under way, or is on record and missing from a template with the given stamp. A cache cannot
 // tell what became of such a restart.
 func Unsettled(status *v1alpha1.KickRequestStatus, stamp string) bool {
-	last := status.CurrentRollout
-	return stored.StageOf(status).Executing() || last != nil && last.Stamp != "" && last.Stamp != stamp
+	if stored.StageOf(status).Executing() {
+		return true
+	}
+	last := ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{}).Stamp
+	return last != "" && last != stamp
 }

@@ -1,0 +1,105 @@
+package assess
+
+import (
+	"strings"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// Outcome says whether the Pods are up to date.
+type Outcome string
+
+// The outcomes.
+const (
+	OutcomeFresh     Outcome = "Fresh"
+	OutcomeStale     Outcome = "Stale"
+	OutcomeUndecided Outcome = "Undecided"
+)
+
+// Verdict is the result for the Pods of a workload, in words. The plugin prints it as JSON.
+type Verdict struct {
+	Outcome Outcome `json:"outcome"`
+	Text    string  `json:"text"`
+}
+
+// Verdict sums up the review. The policies leave out the excluded sources.
+func (r Review) Verdict(excluded []deps.Source) Verdict {
+	const lacks = "some Pod does not provably carry the last change of a source it reads"
+	switch {
+	case !r.subject.facts.Scope.Managed():
+		return Verdict{OutcomeUndecided, "not judged: no policy selects the workload any more"}
+	case len(r.Proofs) == 0:
+		return Verdict{OutcomeUndecided, "no change of a source that counts is on record"}
+	case len(r.Lacked) == 0:
+		return r.verdictWithoutStalePods(excluded)
+	case !r.Rollout.Complete:
+		return Verdict{OutcomeStale, lacks + ", and the rollout is not complete"}
+	case len(r.Brings) == 0:
+		return Verdict{OutcomeStale, "Pods that the partition keeps on an older template run without the last change, " +
+			"and a restart does not reach them"}
+	default:
+		return Verdict{OutcomeStale, lacks}
+	}
+}
+
+func (r Review) verdictWithoutStalePods(excluded []deps.Source) Verdict {
+	const staying = "all Pods that stay carry the last change of each source they read, and "
+	switch toRead := r.subject.facts.ToRead(); {
+	case len(r.Leaving.Pods) > 0:
+		return Verdict{OutcomeStale, staying + "old ones are still shutting down: " + strings.Join(r.Leaving.Pods, ", ")}
+	case len(r.Except.Overdue) > 0:
+		return Verdict{OutcomeStale, staying + "it is not known whether old ones still run: " + strings.Join(r.Except.Overdue, ", ")}
+	case len(r.Changes) == 0:
+		return Verdict{OutcomeFresh, r.Sentence()}
+	case r.Except.Any():
+		return Verdict{OutcomeUndecided, r.Sentence()}
+	case toRead != "":
+		return Verdict{OutcomeUndecided, "every change that KICK has read is carried, and " + toRead}
+	case len(r.Except.Unready) > 0:
+		return Verdict{OutcomeFresh, r.Sentence()}
+	case len(r.Assumed) > 0:
+		return Verdict{OutcomeFresh, "some changes are taken as carried because of adoption: Trust, and every running Pod carries the others"}
+	case len(r.Unfollowed)+len(excluded) > 0:
+		return Verdict{OutcomeFresh, "every running Pod carries the last change of each source that KICK follows"}
+	default:
+		return Verdict{OutcomeFresh, "every running Pod carries the last change of each source it reads"}
+	}
+}
+
+// Delivery says whether somebody who waits for the changes can stop.
+type Delivery int
+
+// The deliveries.
+const (
+	// UnderWay means that the changes may yet reach the Pods.
+	UnderWay Delivery = iota
+	// Delivered means that Sentence holds.
+	Delivered
+	// Undeliverable means that the restart has failed, and KICK makes no other one for these changes.
+	Undeliverable
+)
+
+// Delivery concludes the review for somebody who waits.
+func (r Review) Delivery() Delivery {
+	drained := len(r.Leaving.Pods) == 0
+	switch r.Situation {
+	case Fresh, Sourceless:
+		return Delivered
+	case AtRest:
+		if r.TemplateUsedElsewhere {
+			return UnderWay
+		}
+		belowPartition := r.Rollout.Complete && r.Rollout.Partial // The situation is Stale if a restart could reach these Pods.
+		reached := len(r.Lacked) == 0 || belowPartition
+		if reached && drained {
+			return Delivered
+		}
+	case Failed, FailureObsolete:
+		if len(r.Lacked) == 0 && drained && r.Rollout.Complete {
+			return Delivered
+		}
+		return Undeliverable
+	default:
+	}
+	return UnderWay
+}

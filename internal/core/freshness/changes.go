@@ -1,0 +1,81 @@
+package freshness
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
+)
+
+// Changes holds the time of the last relevant change of each source in scope.
+type Changes map[deps.Source]time.Time
+
+// Latest returns the time of the latest change, zero for none.
+func (c Changes) Latest() time.Time {
+	var latest time.Time
+	for _, at := range c {
+		latest = instant.Latest(latest, at)
+	}
+	return latest
+}
+
+// Without returns the changes that are not covered.
+func (c Changes) Without(coverage Coverage) Changes {
+	return c.filter(func(source deps.Source, at time.Time) bool { return !coverage.covers(source, at) })
+}
+
+// And returns these changes and others, each source at the later of its times.
+func (c Changes) And(others Changes) Changes {
+	all := Changes{}
+	maps.Copy(all, c)
+	for source, at := range others {
+		if at.After(all[source]) {
+			all[source] = at
+		}
+	}
+	return all
+}
+
+// After returns the changes later than the bound.
+func (c Changes) After(bound time.Time) Changes {
+	return c.filter(func(_ deps.Source, at time.Time) bool { return at.After(bound) })
+}
+
+func (c Changes) filter(keep func(deps.Source, time.Time) bool) Changes {
+	kept := Changes{}
+	for source, at := range c {
+		if keep(source, at) {
+			kept[source] = at
+		}
+	}
+	return kept
+}
+
+// Newest returns the sources from the newest change to the oldest, ties in the order of sources.
+func (c Changes) Newest() []deps.Source {
+	return slices.SortedFunc(maps.Keys(c), func(a, b deps.Source) int { return cmp.Or(c[b].Compare(c[a]), a.Compare(b)) })
+}
+
+// Coverage is a set of changes that some Pods are known to have, with all older changes of the same sources.
+type Coverage struct {
+	Changes Changes
+	// Through covers the sources that Changes had no room for: their changes up to this time are covered. It is the
+	// zero time where nothing was left out.
+	Through time.Time
+}
+
+func (c Coverage) covers(source deps.Source, at time.Time) bool {
+	bound := c.bound(source)
+	return !bound.IsZero() && !at.After(bound)
+}
+
+// bound is the time up to which a coverage covers the changes of a source.
+func (c Coverage) bound(source deps.Source) time.Time {
+	if covered, listed := c.Changes[source]; listed {
+		return covered
+	}
+	return c.Through
+}

@@ -1,0 +1,122 @@
+package freshness_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+var noon = time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+
+func at(seconds float64) time.Time { return noon.Add(time.Duration(seconds * float64(time.Second))) }
+
+var (
+	db  = deps.Source{Kind: v1alpha1.Secret, Name: "db"}
+	cfg = deps.Source{Kind: v1alpha1.ConfigMap, Name: "cfg"}
+
+	manual = deps.Source{Kind: v1alpha1.Manual, Name: "jane"}
+
+	references = []deps.Reference{{Source: cfg}, {Source: db}}
+)
+
+// pod was created and scheduled at some second.
+func pod(second float64) freshness.Pod {
+	return freshness.Pod{CreatedAt: at(second), ScheduledAt: at(second), Fetches: references}
+}
+
+// evidence of a complete rollout: the workload made at 0 s, its revision at 10 s.
+func evidence(change ...func(*freshness.Evidence)) freshness.Evidence {
+	e := freshness.Evidence{
+		CreatedAt: at(0),
+		Rollout:   rollout.State{Complete: true},
+		Snapshot:  freshness.Snapshot{Revision: &rollout.Revision{Name: "web-1", CreatedAt: at(10)}},
+	}
+	for _, c := range change {
+		c(&e)
+	}
+	return e
+}
+
+func pods(p ...freshness.Pod) func(*freshness.Evidence) {
+	return func(e *freshness.Evidence) { e.Pods = p }
+}
+
+func check(changes freshness.Changes, e freshness.Evidence) freshness.Lines {
+	return freshness.Check(e, changes).Of(changes)
+}
+
+func TestTheProofOfAChange(t *testing.T) {
+	stamped := func(source deps.Source, seconds float64) func(*freshness.Evidence) {
+		return func(e *freshness.Evidence) { e.Stamped.Changes = freshness.Changes{source: at(seconds)} }
+	}
+	preceding := func(seconds float64) func(*freshness.Evidence) {
+		return func(e *freshness.Evidence) { e.Preceding = freshness.Changes{db: at(seconds)} }
+	}
+	cutAt400 := func(e *freshness.Evidence) { e.Stamped.Through = at(400) }
+	partition := func(e *freshness.Evidence) { e.Rollout.Partial = true }
+	onDelete := func(e *freshness.Evidence) { e.Rollout.OnDelete = true }
+	rolling := func(e *freshness.Evidence) { e.Rollout.Complete = false }
+	settled := func(e *freshness.Evidence) { e.Settled = true }
+	for name, tc := range map[string]struct {
+		changedAt  float64
+		evidence   freshness.Evidence
+		want       freshness.Proof
+		inTemplate bool
+	}{
+		"KICK's stamp covers it, whatever the clocks say":               {500, evidence(pods(pod(20)), stamped(db, 500)), freshness.ByStamp, true},
+		"the stamp covers it in the part that was cut":                  {400, evidence(pods(pod(20)), stamped(cfg, 500), cutAt400), freshness.ByStamp, true},
+		"it is newer than what the stamp covers":                        {500.000001, evidence(pods(pod(20)), stamped(db, 500)), freshness.Unproven, false},
+		"the stamp has not reached all Pods":                            {500, evidence(pods(pod(20)), stamped(db, 500), rolling), freshness.Unproven, true},
+		"it is no newer than the revision":                              {10, evidence(pods(pod(10))), freshness.ByRevision, true},
+		"it is newer than the revision by less than a second":           {10.3, evidence(pods(pod(10))), freshness.Unproven, false},
+		"it is in the second of the revision, and before the template":  {10.4, evidence(pods(pod(10)), preceding(10.4)), freshness.ByRevision, true},
+		"it is before a template whose revision is older":               {11.4, evidence(pods(pod(11)), preceding(11.4)), freshness.Unproven, false},
+		"a partition keeps a Pod from before the revision":              {5, evidence(pods(pod(1)), partition), freshness.Unproven, true},
+		"OnDelete keeps a Pod from before the revision":                 {5, evidence(pods(pod(1)), onDelete), freshness.Unproven, true},
+		"a rollout keeps a Pod from before the revision":                {5, evidence(pods(pod(1)), rolling), freshness.Unproven, true},
+		"the revision was recreated around an older Pod":                {5, evidence(pods(pod(20), pod(1))), freshness.Unproven, false},
+		"only a terminating Pod is older than the revision":             {5, evidence(pods(pod(20), leaving(pod(1)))), freshness.ByRevision, true},
+		"every Pod was scheduled after it":                              {20, evidence(pods(pod(20), pod(30))), freshness.ByPods, false},
+		"one Pod was scheduled before it":                               {25, evidence(pods(pod(20), pod(30))), freshness.Unproven, false},
+		"a Pod was scheduled in its second":                             {20.7, evidence(pods(pod(20))), freshness.Unproven, false},
+		"a Pod was scheduled in its second, and KICK checked it then":   {20.9, evidence(pods(pod(20)), settled), freshness.ByPods, false},
+		"a Pod was scheduled a second before, and KICK checked it then": {21, evidence(pods(pod(20)), settled), freshness.Unproven, false},
+		"the older Pod does not read the source":                        {25, evidence(pods(pod(30), freshness.Pod{CreatedAt: at(20), ScheduledAt: at(20)})), freshness.ByPods, false},
+		"no Pod runs":                                                   {500, evidence(), freshness.ByPods, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := check(freshness.Changes{db: at(tc.changedAt)}, tc.evidence)[0]
+			if got.Proof != tc.want || got.InTemplate != tc.inTemplate {
+				t.Errorf("proof %s, in the template: %t; want %s, %t", got.Proof, got.InTemplate, tc.want, tc.inTemplate)
+			}
+		})
+	}
+}
+
+func TestOneCheckServesSeveralChangesOfASource(t *testing.T) {
+	earlier, later := freshness.Changes{db: at(15), manual: at(25)}, freshness.Changes{db: at(25)}
+	results := freshness.Check(evidence(pods(pod(20))), earlier, later)
+	if diff := cmp.Diff(freshness.Changes{manual: at(25)}, results.Of(earlier).Unproven().Changes()); diff != "" {
+		t.Errorf("unproven among the earlier changes (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(later, results.Of(later).Unproven().Changes()); diff != "" {
+		t.Errorf("unproven among the later changes (-want +got):\n%s", diff)
+	}
+}
+
+func TestNewestOrdersChanges(t *testing.T) {
+	changes := freshness.Changes{db: at(1), cfg: at(2), {Kind: v1alpha1.Secret, Name: "a"}: at(1)}
+	want := []deps.Source{cfg, {Kind: v1alpha1.Secret, Name: "a"}, db}
+	if diff := cmp.Diff(want, changes.Newest()); diff != "" {
+		t.Errorf("order (-want +got):\n%s", diff)
+	}
+	if !changes.Latest().Equal(at(2)) {
+		t.Errorf("latest %s, want %s", changes.Latest(), at(2))
+	}
+}
