@@ -100,8 +100,25 @@ func (j *judge) lost(o comparison) bool {
 	}
 	if limit != "" {
 		j.excuse(limit, o.p.w, o.at)
+		return false
 	}
-	return limit == ""
+	if removal, found := j.sameRemovalBefore(o); found {
+		return j.lost(removal)
+	}
+	return true
+}
+
+// sameRemovalBefore finds an earlier removal of keys that left the same content, and that the container lacks too. If KICK had the wrong
+// time for that removal, it takes the container to have this content.
+func (j *judge) sameRemovalBefore(o comparison) (comparison, bool) {
+	history := j.c.history[o.source]
+	for version := o.r.version + 1; version < o.version; version++ {
+		if history[version].undated && !o.differs(history[version].data, o.data) {
+			o.version, o.change = version, history[version]
+			return o, true
+		}
+	}
+	return o, false
 }
 
 // returned reports whether a read found the content that the manager knew already.

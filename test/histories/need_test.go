@@ -48,15 +48,10 @@ func (j *judge) latestDate(t target) time.Time {
 	return date
 }
 
-// templateOlder reports whether the present template may look older than a change or a wish.
-func (j *judge) templateOlder(d *decision, targets []target) bool {
+// templateOlder reports whether the present template may look older than the manual restart.
+func (d *decision) templateOlder() bool {
 	revision := d.w.revisionOf(d.spec.id)
-	if revision == nil {
-		return true
-	}
-	made := revision.createdAt.Truncate(time.Second)
-	return d.asked() && !made.After(d.Facts.Manual.RequestedAt.Time) ||
-		slices.ContainsFunc(targets, func(t target) bool { return !made.After(j.latestDate(t)) })
+	return revision == nil || !revision.createdAt.Truncate(time.Second).After(d.Facts.Manual.RequestedAt.Time)
 }
 
 // lostUnseen returns the Pods whose deletion the status of the workload does not show yet.

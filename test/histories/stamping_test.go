@@ -133,7 +133,7 @@ func (j *judge) undisturbed(d *decision) {
 	switch {
 	case w.completed || shrinks || w.gaveUp():
 	case ailing && w.progress().Remaining == 0: // No rollout is going to cure these Pods.
-	case d.asked() && j.templateOlder(d, nil) && slices.ContainsFunc(w.livedLately(), createdBy(d.Facts.Manual.RequestedAt.Time)):
+	case d.asked() && d.templateOlder() && slices.ContainsFunc(w.livedLately(), createdBy(d.Facts.Manual.RequestedAt.Time)):
 		// Only time would tell a Pod that hangs from one that starts.
 	case w.leavesAfter(recent):
 		d.object("%s is stamped while an old Pod shuts down", w.key)

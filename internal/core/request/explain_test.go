@@ -10,13 +10,11 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
-// A restart over a stuck rollout is about its template. That none of its containers has started proves nothing.
-func TestExplainAsksTheGateAboutTheTemplateOfAStuckRollout(t *testing.T) {
+func TestExplainAsksTheGateAboutARestartOverAStuckRollout(t *testing.T) {
 	w := newWorld(t)
 	w.kick()
 	w.facts.Rollout = rollout.State{Message: "stuck"}
 	w.decide()
-	w.pods = nil
 	w.pass(10)
 	w.facts.Changes = freshness.Changes{db: w.now}
 	w.facts.Missing = []string{"Secret mail"}
@@ -30,4 +28,19 @@ func TestExplainAsksTheGateAboutTheTemplateOfAStuckRollout(t *testing.T) {
 			t.Errorf("the link is shown as %+v", link.Block)
 		}
 	}
+}
+
+// No restart can help Pods that have yet to be scheduled, since they will read the newest content.
+func TestAStuckRolloutWhosePodsLackNoChangeIsNotRestarted(t *testing.T) {
+	w := newWorld(t)
+	w.kick()
+	w.decide()
+	w.pods = []freshness.Pod{{CreatedAt: w.now}}
+	w.pass(600)
+	w.facts.Changes = freshness.Changes{db: w.now}
+	w.pass(400)
+	w.decide()
+	w.pass(600)
+	w.decide()
+	w.expect("Executing/Stamping", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
 }
