@@ -24,7 +24,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/csi"
 	"github.com/kick-dev/kick/internal/cluster/departure"
 	"github.com/kick-dev/kick/internal/cluster/facts"
-	"github.com/kick-dev/kick/internal/cluster/lean"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/optional"
 	"github.com/kick-dev/kick/internal/cluster/owner"
@@ -138,12 +137,8 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	departures := departure.NewWatcher(metadataClient, clock.RealClock{})
 	mounts := csi.NewCache(optionalKinds, options.WatchNamespaces, options.Clock.Now)
 	argoRollouts := rollouts.NewCache(optionalKinds, options.WatchNamespaces)
-	writer, err := lean.Wrap(mgr.GetClient(), mgr.GetConfig(), mgr.GetHTTPClient())
-	if err != nil {
-		return err
-	}
 	c, err := New(Cluster{
-		Client: writer, Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, Departures: departures,
+		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, Departures: departures,
 		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{},
 		Mounts: mounts, Rollouts: argoRollouts,
 	}, options)

@@ -20,7 +20,6 @@ import (
 	"github.com/kick-dev/kick/controllers"
 	"github.com/kick-dev/kick/internal/cluster/apiserver"
 	"github.com/kick-dev/kick/internal/cluster/certificate"
-	"github.com/kick-dev/kick/internal/cluster/lean"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/watching"
@@ -37,11 +36,9 @@ type replica struct {
 	config    *rest.Config
 	sources   *source.Cache
 	workloads workload.Cache
-	// requests watches the requests of all namespaces.
-	requests *lean.Requests
-	clock    *servertime.Clock
-	watches  *watching.Watches
-	traces   *report.Traces
+	clock     *servertime.Clock
+	watches   *watching.Watches
+	traces    *report.Traces
 	// server requests non-resource paths such as /readyz. kinds maps the kinds that the API server serves.
 	server rest.Interface
 	kinds  meta.RESTMapper
@@ -73,9 +70,6 @@ func newReplica(o options, traces *report.Traces) (*replica, error) {
 	if r.kinds, err = apiutil.NewDynamicRESTMapper(config, connections); err != nil {
 		return nil, fmt.Errorf("set up the discovery of kinds: %w", err)
 	}
-	if r.requests, err = lean.NewRequests(config, connections); err != nil {
-		return nil, err
-	}
 	answers, err := discovery.NewDiscoveryClientForConfigAndClient(config, connections)
 	if err != nil {
 		return nil, fmt.Errorf("set up the clock: %w", err)
@@ -104,9 +98,6 @@ func (r *replica) assemble() error {
 	settings := managerOptions(r.options, r.sources)
 	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return r.kinds, nil }
 	settings.Cache.NewInformer = r.workloads.Serving(settings.Cache.NewInformer)
-	if len(r.options.watchNamespaces) == 0 { // The cache does not tell the informer of a single namespace which one that is.
-		settings.Cache.NewInformer = r.requests.Serving(settings.Cache.NewInformer)
-	}
 	err := r.serveSelfSigned(&settings)
 	if err != nil {
 		return fmt.Errorf("set up the certificate: %w", err)
