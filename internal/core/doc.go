@@ -9,9 +9,9 @@
 //	fingerprint  What is the keyed digest of some content?
 //	observation  Has the content changed, and when?
 //
-// What the Pods carry:
+// Which changes the Pods have:
 //
-//	freshness    Do the Pods carry the change?
+//	freshness    Do the Pods have the change?
 //	csi          Have the mounted files of a Pod rotated?
 //	rollout      Is the rollout complete?
 //	argo         How does an Argo Rollout restart, and what would stop it?
@@ -29,7 +29,7 @@
 // What becomes of a request:
 //
 //	stored       In which stage has the last decision left it, and what does its restart cover?
-//	assess       What is the case? It is the only judge of freshness, also for the plugin.
+//	assess       What is the case? It checks the Pods once, for the manager and the plugin alike.
 //	request      Which step follows from the situation?
 //	history      What is on record of past restarts, and how long does an ended request stay?
 //	notify       Which message is due?
