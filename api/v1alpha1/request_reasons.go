@@ -143,7 +143,7 @@ const (
 	// Do: Run `kubectl rollout resume`.
 	ReasonPaused = "Paused"
 
-	// ReasonStamping (Executing): the restart is decided, and its stamp is about to be written or is a few seconds old. KICK also shows
+	// ReasonStamping (Executing): the restart is decided, and its stamp is about to be written. KICK also shows
 	// this before it writes a removed stamp again.
 	// Ends: By itself.
 	// Do: Nothing.
