@@ -27,7 +27,7 @@ func (m *machine) actions() []action {
 func (m *machine) events() []action {
 	return []action{
 		m.edit, m.edit, m.edit, m.edit, m.edit, m.annotate, m.removeSource, m.relabelSource,
-		m.nativeRollout, m.rollback, m.scale, m.losePod, m.crash, m.hang, m.pauseOrResume, m.stripStamp, m.foreignStamp,
+		m.nativeRollout, m.rollback, m.scale, m.losePod, m.crash, m.hang, m.pauseOrResume, m.steer, m.stripStamp, m.foreignStamp,
 	}
 }
 
@@ -118,7 +118,12 @@ func (m *machine) rollback(t *rapid.T) func() {
 			return
 		}
 		w.bornFresh = false
-		w.respec(func(s *workloadSpec) { s.id = w.revisions[len(w.revisions)-back].id })
+		w.respec(func(s *workloadSpec) {
+			restartAt := s.id.stamp
+			if s.id = w.revisions[len(w.revisions)-back].id; w.isRollout() {
+				s.id.stamp = restartAt
+			}
+		})
 	}
 }
 
@@ -208,6 +213,9 @@ func (m *machine) foreignStamp(t *rapid.T) func() {
 		stamp := how
 		if how == "kubectl" {
 			stamp = m.c.second().Format(time.RFC3339)
+		}
+		if how == "yesterday" && w.isRollout() { // Its CRD admits only times.
+			stamp = m.c.second().AddDate(0, 0, -1).Format(time.RFC3339)
 		}
 		w.bornFresh = false
 		w.respec(func(s *workloadSpec) { s.id.stamp = stamp })

@@ -187,6 +187,10 @@ func apply(patch client.Patch, data []byte, object client.Object) (client.Object
 
 // besideStamp encodes a workload without its stamp and the record of the values that it displaced.
 func besideStamp(object client.Object) []byte {
+	if r, is := object.DeepCopyObject().(*workloads.Rollout); is {
+		r.Spec.RestartAt = ""
+		return encode(r)
+	}
 	w, _ := workloads.Of(object.DeepCopyObject().(client.Object))
 	delete(w.TemplateAnnotations(), v1alpha1.RestartedAtAnnotation)
 	delete(w.Object().GetAnnotations(), displaced.Annotation)
@@ -218,13 +222,4 @@ func must[T any](value T, err error) T {
 		panic(err)
 	}
 	return value
-}
-
-// noRollouts is a cluster without Argo Rollouts.
-type noRollouts struct{}
-
-func (noRollouts) Get(context.Context, workloads.Key) (*workloads.Rollout, error) { return nil, nil }
-func (noRollouts) In(context.Context, string) ([]*workloads.Rollout, error)       { return nil, nil }
-func (noRollouts) Running(context.Context, *workloads.Workload) (*workloads.Rollout, error) {
-	return nil, nil
 }

@@ -26,9 +26,15 @@ func (c *cluster) readFromAPI(k *container) []reading {
 	return reads
 }
 
-// uses lists what new Pods of the workload read, as its template and its annotation say.
+// uses lists what new Pods of the workload read, as its templates and its annotation say.
 func (w *workload) uses() uses {
 	all := shapes[w.spec.id.shape].uses
+	if running := w.running(); len(running) > 0 {
+		all = nil
+		for _, r := range running {
+			all = append(all, shapes[r.id.shape].uses...)
+		}
+	}
 	if w.spec.declared == (deps.Source{}) {
 		return all
 	}

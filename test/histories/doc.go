@@ -8,6 +8,7 @@
 //	server      the API server: stored objects, versions, watches
 //	sources     Secrets and ConfigMaps, with all their past content
 //	workload    workloads; rolling has their controllers, progress their status, objects their API form
+//	argo        the controller of Argo Rollouts, with releases and evictions; argoobjects has their API form
 //	pod         Pods, from their binding to their end; podobjects has their API form
 //	kubelet     syncs, and what containers read; immutable has the kubelet's copy of an immutable source
 //	shape       Pod templates
@@ -25,6 +26,7 @@
 //	trust       says what the Pods count as having under adoption: Trust
 //	outcome     checks every decision; explain compares it with what the plugin shows
 //	stamping    checks every stamp; need and exempt say whether a Pod called for it
+//	evictions   checks that a Rollout can be restarted
 //	claims      checks that every Pod carries a change when KICK says so, and afterwards
 //	failures    checks every failure by its reason
 //	lateness    checks that no step is overdue; permission says since when a restart may run
@@ -36,6 +38,7 @@
 //	node        stories that were seen on a real node
 //	canaries    stories of canaries; clustercanaries has those under a cluster policy
 //	adoption    stories of adoption: Trust
+//	releases    stories of Argo Rollouts
 //	leaders     two leaders whose requests overtake each other
 //	random      random histories, made of actions, wishes and mishaps; settle ends them
 //	word        random histories under cluster policies, which nothing in the namespace lifts; redirects has their guard

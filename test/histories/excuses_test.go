@@ -171,7 +171,7 @@ func (j *judge) byDeploy(o comparison) excuse {
 	switch {
 	case o.p.created.Before(w.created) && o.at.Before(w.created.Add(time.Second)) && j.c.startedAfter(w.created):
 		return inherited
-	case o.at.Unix() == revision.createdAt.Unix() && w.changedAt.After(o.at):
+	case !w.isRollout() && o.at.Unix() == revision.createdAt.Unix() && w.changedAt.After(o.at):
 		return redeployed
 	default:
 		return ""

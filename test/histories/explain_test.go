@@ -64,7 +64,7 @@ func (d *decision) idle() bool { return assess.Idle(&d.Request.Status, &d.Facts,
 // completed adds the snapshot of an idle workload, which only the plugin reads. It returns false if the workload has changed.
 func (d *decision) completed() (assess.Facts, bool) {
 	facts, inspection := d.Facts, (&workloads.Client{Live: d.m.c}).Inspect(d.Workload)
-	if d.w.generation != d.Workload.Generation() {
+	if d.w.generation != d.Workload.Generation() || facts.Evidence.Rollout.Unlisted {
 		return facts, false
 	}
 	if d.idle() {

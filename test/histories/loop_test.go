@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
 )
 
@@ -30,10 +31,21 @@ func startLoop[K comparable](m *manager, controller queue.Loop[K]) *loop[K] {
 			watch.Handler.Create(silent, event.CreateEvent{Object: object, IsInInitialList: true}, l)
 		}
 	}
+	for _, object := range m.cache.all(rolloutKind) {
+		l.handle(rolloutKind, nil, object)
+	}
 	return must(l, l.Waker.Start(silent, l))
 }
 
+const rolloutKind = string(v1alpha1.ArgoRollout)
+
+// handle passes on an event. As in queue.Feed, Rollouts go to the handlers of Deployments, and their changes count as creations.
 func (l *loop[K]) handle(kind string, before, after client.Object) {
+	if kind == rolloutKind {
+		if kind = string(v1alpha1.Deployment); after != nil {
+			before = nil
+		}
+	}
 	for _, watch := range l.Watches {
 		switch {
 		case kindOf(watch.Object) != kind:

@@ -90,7 +90,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	kick := must(controllers.New(controllers.Cluster{
 		Client: writer{m: m}, Live: reader{m}, Recorder: c.judge, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, Departures: m,
 		Clock:    virtualClock{now: func() time.Time { return c.now }}, // A monotonic clock has no skew.
-		Rollouts: noRollouts{},
+		Rollouts: cachedRollouts{m.cache},
 		Decided:  func(d restarts.Decision) { c.judge.decided(m, d) },
 	}, controllers.Options{
 		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: 3 * c.ttl / 2, Workers: 1, Clock: m.clock,
@@ -169,6 +169,9 @@ func (m *manager) watch(at address, object client.Object) {
 
 // slim returns what the cache keeps of an object.
 func slim(object client.Object) client.Object {
+	if r, is := object.(*workloads.Rollout); is {
+		return slimRollout(r)
+	}
 	switch object.(type) {
 	case *corev1.Secret, *corev1.ConfigMap:
 		metadata := meta.AsPartialObjectMetadata(object)

@@ -48,8 +48,11 @@ func (j *judge) latestDate(t target) time.Time {
 	return date
 }
 
-// templateOlder reports whether the present template may look older than the manual restart.
+// templateOlder reports whether the present template may look older than the manual restart. For a Rollout, spec.restartAt counts.
 func (d *decision) templateOlder() bool {
+	if d.w.isRollout() {
+		return !d.w.restartAt().After(d.Facts.Manual.RequestedAt.Time)
+	}
 	revision := d.w.revisionOf(d.spec.id)
 	return revision == nil || !revision.createdAt.Truncate(time.Second).After(d.Facts.Manual.RequestedAt.Time)
 }

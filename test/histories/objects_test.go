@@ -43,6 +43,8 @@ func (w *workload) object() client.Object {
 		return w.deployment(meta)
 	case v1alpha1.StatefulSet:
 		return w.statefulSet(meta)
+	case v1alpha1.ArgoRollout:
+		return w.rollout(meta)
 	default:
 		return w.daemonSet(meta)
 	}
@@ -129,7 +131,11 @@ func (w *workload) replicaSets() []appsv1.ReplicaSet {
 	for _, r := range w.revisions {
 		meta := w.owned(r.name, r.createdAt)
 		meta.Annotations = map[string]string{"deployment.kubernetes.io/revision": strconv.FormatInt(r.number, 10)}
-		sets = append(sets, appsv1.ReplicaSet{ObjectMeta: meta, Spec: appsv1.ReplicaSetSpec{Template: r.template}})
+		set := appsv1.ReplicaSet{ObjectMeta: meta, Spec: appsv1.ReplicaSetSpec{Template: r.template}}
+		if w.isRollout() {
+			w.describeSet(&set, r)
+		}
+		sets = append(sets, set)
 	}
 	return sets
 }

@@ -15,7 +15,7 @@ func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (
 		binding = binding.despite(&owed.wish.ManualRestart)
 	}
 	switch {
-	case !v.rules.act(), c.denies, w.spec.paused, c.missesSource(w):
+	case !v.rules.act(), c.denies, w.spec.paused, c.missesSource(w), w.againstEviction(v.rules) != "":
 		return since, false
 	case !binding.open(c.now), !binding.reconciled(c.owners[w.key]):
 		return since, false

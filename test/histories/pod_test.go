@@ -129,6 +129,14 @@ func (p *pod) vanish() {
 	}
 }
 
+// outdated reports whether the present spec of the workload replaces the Pod. For a Rollout, only spec.restartAt counts.
+func (p *pod) outdated() bool {
+	if p.w.isRollout() {
+		return p.created.Truncate(time.Second).Before(p.w.restartAt())
+	}
+	return p.revision.id != p.w.spec.id
+}
+
 // cameBy reports whether the Pod came to its node before an instant or in its second.
 func (p *pod) cameBy(at time.Time) bool {
 	return !p.bound.IsZero() && !p.bound.Truncate(time.Second).After(at)

@@ -27,7 +27,7 @@ func (p *pod) object() corev1.Pod {
 	object := corev1.Pod{ObjectMeta: p.w.owned(p.name, p.created), Spec: p.revision.template.Spec}
 	object.Labels = map[string]string{appsv1.ControllerRevisionHashLabelKey: p.revision.name}
 	object.OwnerReferences[0].Kind = string(p.w.key.kind)
-	if p.w.key.kind == v1alpha1.Deployment {
+	if p.w.key.kind == v1alpha1.Deployment || p.w.isRollout() {
 		owner := &object.OwnerReferences[0]
 		owner.Kind, owner.Name, owner.UID = "ReplicaSet", p.revision.name, types.UID(p.revision.name)
 		object.Labels = map[string]string{appsv1.DefaultDeploymentUniqueLabelKey: strings.TrimPrefix(owner.Name, p.w.key.name+"-")}

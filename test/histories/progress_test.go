@@ -13,7 +13,7 @@ func (w *workload) writeStatus(present *revision) {
 	live := w.live()
 	status := w.status
 	status.observed = w.generation
-	status.desired, status.replicas = w.spec.replicas, int32(len(live))
+	status.desired, status.replicas = w.desired(), int32(len(live))
 	if w.key.kind == v1alpha1.StatefulSet {
 		status.replicas = int32(len(w.pods)) // Those that are being deleted count, too.
 	}
@@ -28,7 +28,7 @@ func (w *workload) writeStatus(present *revision) {
 			status.misscheduled++
 		}
 	}
-	status.currentReplicas = 0
+	status.currentReplicas, status.sets = 0, w.countSets()
 	for _, p := range live {
 		if p.revision.name == status.currentRevision {
 			status.currentReplicas++
@@ -47,15 +47,15 @@ func (w *workload) writeStatus(present *revision) {
 	}
 	if status != w.status {
 		w.status = status
-		w.c.judge.tell("%s: %d of %d, %d updated, %d ready, complete %v",
-			w.key, status.replicas, status.desired, status.updated, status.ready, w.completed)
+		w.c.judge.tell("%s: %d of %d, %d updated, %d ready, complete %v%s",
+			w.key, status.replicas, status.desired, status.updated, status.ready, w.completed, status.sets)
 		w.moved()
 	}
 }
 
 func (w *workload) progress() rollout.Progress {
 	live := w.live()
-	fresh := of(live, w.revisionOf(w.spec.id))
+	fresh := slices.DeleteFunc(slices.Clone(live), (*pod).outdated)
 	return rollout.Progress{Replaced: int32(len(fresh)), Available: int32(countReady(fresh)), Remaining: int32(len(live) - len(fresh))}
 }
 
@@ -77,7 +77,7 @@ func (w *workload) step() {
 // leavesAfter reports whether an old Pod is shutting down, with a grace period that ends after the given time.
 func (w *workload) leavesAfter(at time.Time) bool {
 	return slices.ContainsFunc(w.pods, func(p *pod) bool {
-		return p.deleted && p.revision.id != w.spec.id && p.deletedAt.Add(grace).After(at)
+		return p.deleted && p.outdated() && p.deletedAt.Add(grace).After(at)
 	})
 }
 
@@ -86,13 +86,16 @@ func (w *workload) rolledOut(live, fresh []*pod) bool {
 	if w.spec.onDelete {
 		return true
 	}
+	if w.isRollout() {
+		return w.scaled() && !w.argo.release.moves() && !slices.ContainsFunc(live, (*pod).outdated)
+	}
 	return len(live) == int(w.spec.replicas) && len(fresh) >= int(w.spec.replicas-w.spec.partition) && countReady(fresh) == len(fresh)
 }
 
 // atRest reports whether the present template is rolled out, all Pods are ready, and the status shows both.
 func (w *workload) atRest() bool {
 	live, s := w.live(), w.status
-	counted := s.observed == w.generation && s.desired == w.spec.replicas && s.replicas == s.desired && s.ready == s.desired
+	counted := s.observed == w.generation && s.desired == w.desired() && s.replicas == s.desired && s.ready == s.desired
 	return counted && w.completed && w.rolledOut(live, of(live, w.revisionOf(w.spec.id)))
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +45,9 @@ func TestRandomHistories(t *testing.T) {
 	all.check(t)
 }
 
+// withRollouts are the kinds of the random histories. Their policies select all of them.
+var withRollouts = append(slices.Clone(everyKind), v1alpha1.ArgoRollout)
+
 // contentMark is in every value of every source.
 const contentMark = "hidden"
 
@@ -68,7 +72,7 @@ func newMachine(t *rapid.T) *machine {
 		m.c.pass(millis(t, "apart", 0, 300, 2000, 60000))
 	}
 	for i := range rapid.IntRange(1, 3).Draw(t, "workloads") {
-		kind := rapid.SampledFrom(everyKind).Draw(t, "kind")
+		kind := oneOf(t, "kind", withRollouts...)
 		m.c.create(workloadKey{kind, fmt.Sprintf("web%d", i)}, drawSpec(t, kind), drawPace(t))
 	}
 	m.c.editPolicy("first", func(p *v1alpha1.KickPolicySpec) { *p = drawPolicy(t) })
@@ -92,7 +96,7 @@ func drawSpec(t *rapid.T, kind v1alpha1.WorkloadKind) workloadSpec {
 	spec := workloadSpec{replicas: oneOf[int32](t, "replicas", 0, 1, 1, 2, 2, 3, 3, 9)}
 	spec.id.shape = rapid.IntRange(0, len(shapes)-1).Draw(t, "shape")
 	spec.declared = drawDeclared(t)
-	if kind != v1alpha1.Deployment {
+	if kind == v1alpha1.StatefulSet || kind == v1alpha1.DaemonSet {
 		spec.onDelete = oneIn(t, "on delete", 8)
 	}
 	if kind == v1alpha1.StatefulSet && !spec.onDelete {
@@ -122,6 +126,7 @@ func drawSkew(t *rapid.T) time.Duration {
 
 func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 	p.Suspend, p.DryRun = oneIn(t, "suspend", 10), oneIn(t, "dry run", 10)
+	p.Discovery.Kinds = withRollouts
 	if oneIn(t, "trust", 3) {
 		p.Adoption = v1alpha1.AdoptionTrust
 	}
@@ -144,6 +149,7 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 		QuietPeriod: seconds("quiet", 0, 0, 5, 90), MaxQuiet: seconds("max quiet", 60, 20, 300),
 		MinInterval: seconds("interval", 0, 0, 30, 600), RolloutDeadline: seconds("deadline", 900, 120),
 	}
+	p.Restart.Downtime = oneOf(t, "downtime", "", v1alpha1.DowntimeAccept)
 	if oneIn(t, "flux", 5) {
 		waits := !oneIn(t, "windows alone", 4)
 		p.GitOps = v1alpha1.GitOps{Provider: v1alpha1.ProviderFlux, RequireReconciled: &waits}

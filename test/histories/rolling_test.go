@@ -38,7 +38,7 @@ func (w *workload) sync() {
 	case v1alpha1.DaemonSet:
 		w.syncDaemonSet(present)
 	case v1alpha1.ArgoRollout:
-		panic("the model has no Argo Rollouts")
+		w.syncRollout(present)
 	}
 	w.writeStatus(present)
 }
@@ -59,10 +59,18 @@ func (w *workload) scale() {
 	w.deleteSurplus(live)
 }
 
+// inTemplate returns the part of an ID that lies in the Pod template.
+func (w *workload) inTemplate(id templateID) templateID {
+	if w.isRollout() {
+		id.stamp = ""
+	}
+	return id
+}
+
 // revisionOf is the revision of a template, nil for none.
 func (w *workload) revisionOf(id templateID) *revision {
 	for _, r := range w.revisions {
-		if r.id == id {
+		if r.id == w.inTemplate(id) {
 			return r
 		}
 	}
@@ -80,7 +88,7 @@ func (w *workload) present() *revision {
 		return nil
 	}
 	if found == nil {
-		found = &revision{name: w.key.name + "-" + w.c.id(), id: w.spec.id, template: w.template(), createdAt: w.c.now}
+		found = &revision{name: w.key.name + "-" + w.c.id(), id: w.inTemplate(w.spec.id), template: w.template(), createdAt: w.c.now}
 		w.revisions = append(w.revisions, found)
 		w.status.failedAt = time.Time{}
 	}

@@ -24,6 +24,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	workloads "github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/request"
 )
@@ -193,14 +194,18 @@ func (c *cluster) List(ctx context.Context, list client.ObjectList, options ...c
 		return c.objects.List(ctx, list, options...)
 	}
 	for _, w := range c.sortedWorkloads() {
-		if !wanted.LabelSelector.Matches(labels.Set(w.podLabels())) {
+		shared := labels.Set(w.podLabels())
+		if w.isRollout() {
+			shared[argo.HashLabel] = "any"
+		}
+		if !wanted.LabelSelector.Matches(shared) {
 			continue
 		}
 		switch list := list.(type) {
 		case *corev1.PodList:
 			list.Items = append(list.Items, w.listPods()...)
 		case *appsv1.ReplicaSetList:
-			list.Items = w.replicaSets()
+			list.Items = append(list.Items, w.replicaSets()...)
 		case *appsv1.ControllerRevisionList:
 			list.Items = w.controllerRevisions()
 		}

@@ -60,7 +60,9 @@ func (m *machine) repair() {
 	c.thaw()
 	for _, object := range c.objects.all("KickPolicy") {
 		spec := object.(*v1alpha1.KickPolicy).Spec
-		if closed := slices.Contains(spec.Schedule.Windows, unreadable); closed || spec.Suspend || spec.DryRun {
+		closed, refuses := slices.Contains(spec.Schedule.Windows, unreadable), spec.Restart.Downtime != v1alpha1.DowntimeAccept
+		if closed || refuses || spec.Suspend || spec.DryRun {
+			spec.Restart.Downtime = v1alpha1.DowntimeAccept
 			if spec.Suspend, spec.DryRun = false, false; closed {
 				spec.Schedule.Windows = nil
 			}

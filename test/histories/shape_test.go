@@ -147,7 +147,7 @@ func (id templateID) pullsAlways() bool { return id.image%2 == 1 }
 
 // template makes the Pod template.
 func (w *workload) template() corev1.PodTemplateSpec {
-	id := w.spec.id
+	id := w.inTemplate(w.spec.id)
 	s := shapes[id.shape]
 	template := corev1.PodTemplateSpec{}
 	template.Labels = w.podLabels()

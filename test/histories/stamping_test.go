@@ -16,6 +16,7 @@ import (
 // weigh checks a stamp when it is decided. A manager may decide on an outdated cache, so a broken promise is only an objection so far.
 func (j *judge) weigh(d *decision) {
 	j.permitted(d)
+	j.evictable(d)
 	j.obeysCluster(d)
 	j.limited(d)
 	j.undisturbed(d)
@@ -125,13 +126,15 @@ func (j *judge) undisturbed(d *decision) {
 	shrinks := w.status.updated == w.status.replicas && w.status.replicas > w.spec.replicas // Only surplus Pods are left.
 	// Progress shows only when the workload controller writes the status. A clock may be late then, and ahead now.
 	recent := j.c.now.Add(2*tolerance + w.pace.controller - d.rules.deadline())
-	rollback := revision != nil && !revision.createdAt.After(w.changedAt)
+	rollback := !w.isRollout() && revision != nil && !revision.createdAt.After(w.changedAt)
 	// KICK counts old Pods while a request is open, and for its own restart only after half a minute.
 	watched := w.openedAt.Add(tolerance).Before(w.shrunkAt) && w.shrunkAt.Sub(w.kicks.at) > 30*time.Second+tolerance
 	regrown := w.progress().Remaining > w.steps.Remaining // A StatefulSet replaces a lost Pod by one of the old template.
-	ailing := countReady(w.live()) < len(w.live()) || w.status.ready < w.status.updated // The status may be behind.
+	// The status may still count a Pod as unready.
+	ailing := countReady(w.live()) < len(w.live()) || w.status.ready < w.status.updated
 	switch {
 	case w.completed || shrinks || w.gaveUp():
+	case w.isRollout() && w.progress().Remaining == 0 && !w.argo.release.moves(): // Its ReplicaSets are only being scaled.
 	case ailing && w.progress().Remaining == 0: // No rollout is going to cure these Pods.
 	case d.asked() && d.templateOlder() && slices.ContainsFunc(w.livedLately(), createdBy(d.Facts.Manual.RequestedAt.Time)):
 		// Only time would tell a Pod that hangs from one that starts.

@@ -36,7 +36,7 @@ func (w *workload) ask(manual v1alpha1.ManualRestart) {
 		r = present.DeepCopy()
 	} else {
 		r.Namespace, r.Name = namespace, requestAddress(w.key).name
-		r.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: "apps/v1", Kind: w.key.kind, Name: w.key.name, UID: w.uid}
+		r.Spec.TargetRef = v1alpha1.TargetRef{APIVersion: w.key.kind.GroupVersion().String(), Kind: w.key.kind, Name: w.key.name, UID: w.uid}
 	}
 	if last := r.Spec.Manual; last != nil && manual.RequestedAt.Before(&last.RequestedAt) {
 		return // The webhook refuses that.

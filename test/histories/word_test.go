@@ -86,6 +86,7 @@ func (c *cluster) impose(name string, spec v1alpha1.ClusterKickPolicySpec) {
 func (c *cluster) thaw() {
 	for _, object := range c.objects.all("ClusterKickPolicy") {
 		spec := object.(*v1alpha1.ClusterKickPolicy).Spec
+		spec.Restart.Downtime = v1alpha1.DowntimeAccept
 		if spec.Suspend, spec.DryRun = false, false; slices.Contains(spec.Schedule.Windows, unreadable) {
 			spec.Schedule.Windows = nil
 		}

@@ -29,7 +29,7 @@ func (k workloadKey) queued() workloads.Key {
 	return workloads.Key{Namespace: namespace, Kind: k.kind, Name: k.name}
 }
 
-// workload is a Deployment, StatefulSet or DaemonSet with all that belongs to it.
+// workload is a Deployment, StatefulSet, DaemonSet or Argo Rollout with all that belongs to it.
 type workload struct {
 	c          *cluster
 	key        workloadKey
@@ -40,6 +40,7 @@ type workload struct {
 	spec       workloadSpec
 	pace       pace
 	status     workloadStatus
+	argo       argoStatus
 	revisions  []*revision
 	pods       []*pod
 	syncing    bool
@@ -118,6 +119,8 @@ type workloadStatus struct {
 	// failedAt is when the controller gave up on failedRevision. Both stay until another rollout makes progress.
 	failedAt       time.Time
 	failedRevision string
+	// sets sums up the release and the ReplicaSets of a Rollout.
+	sets string
 }
 
 // revision is a ReplicaSet or a ControllerRevision.
@@ -127,6 +130,8 @@ type revision struct {
 	template  corev1.PodTemplateSpec
 	createdAt time.Time
 	number    int64
+	// wanted and ready count the Pods of a Rollout's ReplicaSet.
+	wanted, ready int32
 }
 
 // create makes a workload.
