@@ -9,6 +9,8 @@ import (
 // idle reports whether the Pods cannot change the situation. Otherwise stale Pods may exist that no open request knows of: the workload
 // came into scope after a change, or its template went back to that of the Pods below a partition.
 func idle(s *subject) bool {
+	// The restartAt of an Argo Rollout may lie far ahead, and its status stays incomplete until then.
+	mayBeScheduled := s.Rollout.Evicts && s.Rollout.Missing == 0
 	switch {
 	case !s.Stage.Ended():
 		return false
@@ -18,7 +20,7 @@ func idle(s *subject) bool {
 		return false
 	case s.Stamp != NoStamp:
 		return true // The restart covers all changes. If somebody has rolled it back, KICK respects that.
-	case !s.Rollout.Complete:
+	case !s.Rollout.Complete && !mayBeScheduled:
 		return true
 	default:
 		return len(s.Changes.Without(s.facts.Checked)) == 0

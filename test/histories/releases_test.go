@@ -1,0 +1,52 @@
+package histories
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+func newRolloutScene(t *testing.T) *scene {
+	s := newScene(t, v1alpha1.ArgoRollout, 1)
+	s.policy(func(p *v1alpha1.KickPolicySpec) { p.Discovery.Kinds = withRollouts })
+	return s
+}
+
+// The canary reads only the ConfigMap, and the stable Pods only the Secret.
+func TestAPausedReleaseIsRestartedForTheSourcesOfBothRevisions(t *testing.T) {
+	s := newRolloutScene(t)
+	s.c.write(cfg, map[string]string{"a": contentMark})
+	s.c.pass(time.Minute)
+	s.lead()
+	s.w.respec(func(spec *workloadSpec) { spec.id.shape = 6 })
+	s.c.pass(time.Minute)
+	s.rotate("2")
+	s.c.pass(time.Minute)
+	s.c.write(cfg, map[string]string{"a": contentMark + "-2"})
+	s.c.pass(time.Minute)
+	s.expectRestarts(2)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+	s.expectCurrent()
+	if len(s.w.running()) != 2 || s.w.argo.release != pausedAtCanary {
+		t.Errorf("the release is %s, with %d revisions", s.w.argo.release, len(s.w.running()))
+	}
+}
+
+func TestAScheduledRestartDoesNotHideAStaleRollout(t *testing.T) {
+	s := newRolloutScene(t)
+	s.c.create(workloadKey{v1alpha1.Deployment, "neighbour"}, workloadSpec{}, brisk) // KICK reads the Secret for this one.
+	s.w.labels = nil
+	s.policy(func(p *v1alpha1.KickPolicySpec) {
+		p.Discovery.WorkloadSelector.MatchLabels = map[string]string{"app": "web"}
+	})
+	s.w.respec(func(spec *workloadSpec) { spec.id.stamp = "2100-01-01T00:00:00Z" })
+	s.lead()
+	s.rotate("2")
+	s.c.pass(time.Minute)
+	s.w.labels = map[string]string{"app": "web"}
+	s.w.moved()
+	s.c.pass(time.Minute)
+	s.expectRestarts(1)
+	s.expectCurrent()
+}
