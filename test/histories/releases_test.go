@@ -50,3 +50,20 @@ func TestAScheduledRestartDoesNotHideAStaleRollout(t *testing.T) {
 	s.expectRestarts(1)
 	s.expectCurrent()
 }
+
+// The request still waits for the old Pods to shut down when the release and the next change come.
+func TestASecondRestartOfARolloutWaitsForItsRelease(t *testing.T) {
+	s := newRolloutScene(t)
+	s.lead()
+	s.w.pace.stop = 25 * time.Second
+	s.rotate("2")
+	s.c.pass(10 * time.Second)
+	s.w.pace.controller = 5 * time.Second
+	s.w.respec(func(spec *workloadSpec) { spec.id.image++ })
+	s.rotate("3")
+	s.c.pass(time.Second)
+	s.expectPhase(v1alpha1.PhaseWaitingForRollout)
+	s.c.pass(time.Hour)
+	s.expectRestarts(2)
+	s.expectCurrent()
+}

@@ -21,7 +21,10 @@ func ownRollout(s *subject) Assessment {
 	case s.Rollout.OnDelete:
 		return replacement(s)
 	case s.Rollout.Complete:
-		return rolledOut(s, ownEnding(s))
+		if a := rolledOut(s, ownEnding(s)); a.Situation != Stale || !s.Rollout.Releasing {
+			return a
+		}
+		return s.is(OtherRollout) // The next restart of an Argo Rollout waits for its release.
 	case s.Rollout.Failed:
 		return ownStuck(s)
 	case s.Rollout.Paused:
