@@ -67,3 +67,17 @@ func TestASecondRestartOfARolloutWaitsForItsRelease(t *testing.T) {
 	s.expectRestarts(2)
 	s.expectCurrent()
 }
+
+// The status of the Rollout goes back and forth between four and five available Pods.
+func TestEachEvictionCountsAsProgress(t *testing.T) {
+	s := newRolloutScene(t)
+	s.lead()
+	s.w.respec(func(spec *workloadSpec) { spec.replicas = 5 })
+	s.c.pass(time.Minute)
+	s.w.pace.boot = 10 * time.Minute
+	s.rotate("2")
+	s.c.pass(45 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseExecuting)
+	s.c.pass(time.Hour)
+	s.expectPhase(v1alpha1.PhaseSucceeded)
+}

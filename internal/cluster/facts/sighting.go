@@ -36,7 +36,7 @@ func (s Sighting) Next(w *workload.Workload, now time.Time) Sighting {
 	}
 	state := w.Rollout()
 	next.furthest, next.progressedAt = state.Progress, now
-	if !w.Unseen() && !state.Complete { // Only then the status counts the steps of a rollout.
+	if !w.Unseen() && !state.Complete && !state.Evicts { // Only then the status counts the steps of a rollout.
 		next.generation = w.Generation()
 	}
 	if next.generation != 0 && next.generation == s.generation {
