@@ -196,7 +196,9 @@ func (w *workload) respec(change func(*workloadSpec)) {
 	}
 	if before.id != w.spec.id {
 		w.changedAt, w.completed = w.c.now, false
-		w.steppedAt, w.steps = w.c.now, w.progress()
+		if !w.isRollout() || before.id.stamp != w.spec.id.stamp { // A release is no step of a restart by eviction.
+			w.steppedAt, w.steps = w.c.now, w.progress()
+		}
 		if w.kicks.value != "" && !w.kicks.removed() && w.spec.id.stamp != w.kicks.value {
 			w.kicks.removedAt = w.c.now
 		}
