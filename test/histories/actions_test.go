@@ -19,7 +19,7 @@ func (m *machine) actions() []action {
 	return slices.Concat(m.events(), []action{
 		m.wait, m.wait, m.wait, m.kill, m.interpose, m.lateWrite, m.secondLeader, m.clock, m.policy, m.policy, m.removePolicy, m.deny,
 		m.forgetRequest, m.ask, m.ask, m.replaceWorkload, m.relabelWorkload, m.strategy, m.pace, m.owner, m.orphan, repair,
-		m.withdraw, m.declare, m.editDuringStart, m.editDuringStart,
+		m.withdraw, m.declare, m.steer, m.editDuringStart, m.editDuringStart,
 	})
 }
 
