@@ -64,13 +64,18 @@ func (d *decision) idle() bool { return assess.Idle(&d.Request.Status, &d.Facts,
 // completed adds the snapshot of an idle workload, which only the plugin reads. It returns false if the workload has changed.
 func (d *decision) completed() (assess.Facts, bool) {
 	facts, inspection := d.Facts, (&workloads.Client{Live: d.m.c}).Inspect(d.Workload)
-	if d.w.generation != d.Workload.Generation() || facts.Evidence.Rollout.Unlisted {
+	if d.w.generation != d.Workload.Generation() {
 		return facts, false
 	}
 	if d.idle() {
 		must(0, inspection.ListPods(silent))
 		facts.Pods = freshness.Declaring(freshness.PodsOf(inspection.Listed), facts.References)
-		facts.Revision = must(inspection.Revision(silent))
+		if d.w.isRollout() {
+			evicted := must(inspection.Evicted(silent, d.Now))
+			facts.Rollout, facts.Revision, facts.Eviction = evicted.State, evicted.Revision, &evicted.Eviction
+		} else {
+			facts.Revision = must(inspection.Revision(silent))
+		}
 		facts.Stragglers = must(inspection.Stragglers(silent, facts.Revision))
 	}
 	return facts, true
