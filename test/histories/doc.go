@@ -39,6 +39,7 @@
 //	canaries    stories of canaries; clustercanaries has those under a cluster policy
 //	adoption    stories of adoption: Trust
 //	releases    stories of Argo Rollouts
+//	partition   a story of Pods below a partition
 //	leaders     two leaders whose requests overtake each other
 //	random      random histories, made of actions, wishes and mishaps; settle ends them
 //	word        random histories under cluster policies, which nothing in the namespace lifts; redirects has their guard

@@ -70,7 +70,8 @@ func (e *Evidence) check(source deps.Source, at time.Time) *Line {
 	// The end of a request and the template say nothing about a terminating Pod.
 	forTerminating := change{source: source, at: at, debut: e.Debuts[source], returned: e.Returned[source]}
 	forOthers := forTerminating
-	forOthers.settled, forOthers.confirmed, forOthers.returned = e.Settled, e.Confirmed.covers(source, at), e.returned(source)
+	forOthers.confirmed, forOthers.returned = e.Confirmed.covers(source, at), e.returned(source)
+	forOthers.settled = e.Settled && !e.Rollout.Partial // A request also ends with stale Pods below a partition.
 
 	stamped, revised := e.Stamped.covers(source, at), e.revisedAfter(source, at)
 	line := &Line{Source: source, ChangedAt: at, InTemplate: stamped || revised, InPods: true}
