@@ -100,10 +100,11 @@ func (w *Watch) put(ctx context.Context, next *entry) {
 	}
 }
 
-// replace makes the entries the only objects of a namespace, or of all.
-func (w *Watch) replace(ctx context.Context, namespace string, entries []*entry) {
-	listed := make(map[cache.ObjectName]bool, len(entries))
-	for _, e := range entries {
+// replace makes the objects the only ones of a namespace, or of all.
+func (w *Watch) replace(ctx context.Context, namespace string, objects []any) {
+	listed := make(map[cache.ObjectName]bool, len(objects))
+	for _, object := range objects {
+		e := w.reduce(object)
 		listed[e.ObjectName] = true
 		w.put(ctx, e)
 	}

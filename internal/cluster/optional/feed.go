@@ -33,7 +33,7 @@ func (f *feed) run(ctx context.Context) {
 	name := f.watch.kind.Resource.GroupResource().String()
 	source := cache.ToListWatcherWithWatchListSemantics(
 		&cache.ListWatch{ListWithContextFunc: f.list, WatchFuncWithContext: f.follow}, f.watch.watcher.dynamic)
-	reflector := cache.NewReflectorWithOptions(source, &unstructured.Unstructured{}, f.store(ctx), cache.ReflectorOptions{Name: name})
+	reflector := cache.NewReflectorWithOptions(source, &unstructured.Unstructured{}, &store{ctx, f}, cache.ReflectorOptions{Name: name})
 	for pause := firstRetry; ; pause = min(2*pause, discoveryPeriod) {
 		began := time.Now()
 		err := reflector.ListAndWatchWithContext(ctx)
@@ -101,23 +101,11 @@ func (f *feed) reached(ctx context.Context, step *bool) {
 	})
 }
 
-// store returns where the reflector puts what it reads.
-func (f *feed) store(ctx context.Context) *store {
-	return &store{
-		reduce: f.watch.reduce,
-		put:    func(e *entry) { f.watch.put(ctx, e) },
-		replace: func(entries []*entry) {
-			f.watch.replace(ctx, f.namespace, entries)
-			f.reached(ctx, &f.listed)
-		},
-	}
-}
-
 // store adapts the cache to a reflector. An informer would not say when it has listed again after a refusal.
 type store struct {
-	reduce  func(any) *entry
-	put     func(*entry)
-	replace func([]*entry)
+	// ctx is that of the feed. A reflector passes none to its store.
+	ctx context.Context
+	*feed
 }
 
 var _ cache.TransformingStore = (*store)(nil)
@@ -127,23 +115,20 @@ func (s *store) Add(object any) error { return s.Update(object) }
 
 // Update implements cache.ReflectorStore.
 func (s *store) Update(object any) error {
-	s.put(s.reduce(object))
+	s.watch.put(s.ctx, s.watch.reduce(object))
 	return nil
 }
 
 // Delete implements cache.ReflectorStore.
 func (s *store) Delete(object any) error {
-	s.put(&entry{ObjectName: s.reduce(object).ObjectName})
+	s.watch.put(s.ctx, &entry{ObjectName: s.watch.reduce(object).ObjectName})
 	return nil
 }
 
 // Replace implements cache.ReflectorStore.
 func (s *store) Replace(objects []any, _ string) error {
-	entries := make([]*entry, len(objects))
-	for i, object := range objects {
-		entries[i] = s.reduce(object)
-	}
-	s.replace(entries)
+	s.watch.replace(s.ctx, s.namespace, objects)
+	s.reached(s.ctx, &s.listed)
 	return nil
 }
 
@@ -152,5 +137,5 @@ func (*store) Resync() error { return nil }
 
 // Transformer implements cache.TransformingStore. It reduces the objects of a streamed list as they arrive.
 func (s *store) Transformer() cache.TransformFunc {
-	return func(object any) (any, error) { return s.reduce(object), nil }
+	return func(object any) (any, error) { return s.watch.reduce(object), nil }
 }

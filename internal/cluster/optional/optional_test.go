@@ -216,25 +216,6 @@ func TestSettleAsksForAnUnwantedKindOnceInAPeriod(t *testing.T) {
 	b.settles(Readable)
 }
 
-func TestAKindLacksOnlyWhileTheAnswerIsRecent(t *testing.T) {
-	t.Parallel()
-	b := newBed(t, Kind{})
-	lacks := func(want bool, when string) {
-		t.Helper()
-		if got := b.Lacking(); got != want {
-			t.Errorf("%s it lacks: %t, want %t", when, got, want)
-		}
-	}
-	lacks(false, "before any answer")
-	b.settles(Absent)
-	lacks(true, "after the answer")
-	b.clock.SetTime(b.clock.Now().Add(discoveryPeriod))
-	lacks(false, "a period later")
-	b.answer(true, nil)
-	b.settles(Readable)
-	lacks(false, "once it is served")
-}
-
 func TestAnAnswerFromBeforeAnInstantIsAskedAgain(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, Kind{})

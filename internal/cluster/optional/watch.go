@@ -99,13 +99,6 @@ func (w *Watch) Refusal() (err error) {
 	return err
 }
 
-// Lacking reports whether the API server has lately said that it does not serve the kind.
-func (w *Watch) Lacking() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return len(w.feeds) == 0 && w.fault == nil && w.watcher.clock.Since(w.answered) < discoveryPeriod
-}
-
 // Settle waits a few seconds at most for the discovery and the first list. It looks for the kind even if that is not wanted,
 // unless the API server has lately said that it does not serve it.
 func (w *Watch) Settle(ctx context.Context) Availability { return w.SettleSince(ctx, time.Time{}) }

@@ -97,10 +97,7 @@ func (w *Watcher) Nudge() {
 	}
 }
 
-// NeedLeaderElection implements manager.LeaderElectionRunnable: only the leader restarts workloads.
-func (w *Watcher) NeedLeaderElection() bool { return true }
-
-// Start implements manager.Runnable: it looks for the wanted kinds until the context ends.
+// Start implements manager.Runnable for the leader: it looks for the wanted kinds until the context ends.
 func (w *Watcher) Start(ctx context.Context) error {
 	ctx = ctrl.LoggerInto(ctx, ctrl.LoggerFrom(ctx).WithName("optional"))
 	for {
@@ -131,12 +128,11 @@ func (w *Watcher) Discover(ctx context.Context) error {
 	watches := slices.Clone(w.watches)
 	w.mu.Unlock()
 	var faults []error
-	known := answers{}
 	for _, watch := range watches {
 		due, err := watch.due(ctx)
 		if due {
 			var served bool
-			served, err = w.served(watch.kind.Resource, known)
+			served, err = w.served(watch.kind.Resource)
 			watch.discovered(ctx, served, err)
 		}
 		faults = append(faults, err)
@@ -144,25 +140,18 @@ func (w *Watcher) Discover(ctx context.Context) error {
 	return errors.Join(faults...)
 }
 
-// answers caches the served resources during one discovery.
-type answers map[schema.GroupVersion][]metav1.APIResource
-
 // served asks the API server whether it serves a kind.
-func (w *Watcher) served(resource schema.GroupVersionResource, known answers) (bool, error) {
+func (w *Watcher) served(resource schema.GroupVersionResource) (bool, error) {
 	version := resource.GroupVersion()
 	if version.Group == "" {
 		return true, nil
 	}
-	resources, asked := known[version]
-	if !asked {
-		list, err := w.discovery.ServerResourcesForGroupVersion(version.String())
-		if err != nil && !apierrors.IsNotFound(err) {
-			return false, fmt.Errorf("ask for the kinds of %s: %w", version, err)
-		}
-		if list != nil {
-			resources = list.APIResources
-		}
-		known[version] = resources
+	list, err := w.discovery.ServerResourcesForGroupVersion(version.String())
+	if apierrors.IsNotFound(err) {
+		return false, nil
 	}
-	return slices.ContainsFunc(resources, func(served metav1.APIResource) bool { return served.Name == resource.Resource }), nil
+	if err != nil {
+		return false, fmt.Errorf("ask for the kinds of %s: %w", version, err)
+	}
+	return slices.ContainsFunc(list.APIResources, func(served metav1.APIResource) bool { return served.Name == resource.Resource }), nil
 }

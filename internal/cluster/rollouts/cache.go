@@ -117,9 +117,6 @@ func (c *Cache) Get(ctx context.Context, key workload.Key) (*workload.Rollout, e
 
 // In implements workload.Rollouts. It has none for a cluster whose policies have never asked for the kind.
 func (c *Cache) In(ctx context.Context, namespace string) (rollouts []*workload.Rollout, err error) {
-	if c.rollouts.Lacking() {
-		return nil, nil
-	}
 	if c.sets.Availability().State != optional.Readable {
 		if wanted, err := c.Wanted(ctx, namespace); !wanted {
 			return nil, err
