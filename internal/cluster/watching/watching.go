@@ -92,24 +92,12 @@ func (f *follower) RoundTrip(request *http.Request) (*http.Response, error) {
 	if request.Method != http.MethodGet || request.URL.Query().Get("watch") == "" || fillsNoCache {
 		return f.next.RoundTrip(request)
 	}
-	f.watches.trying(path)
+	f.watches.update(path, (*state).trying)
 	response, err := f.next.RoundTrip(request)
-	switch {
-	case err != nil:
-		f.watches.rejected(path, err.Error())
-	case response.StatusCode == http.StatusNotFound && !strings.HasPrefix(path, ownKinds):
-		f.watches.giveUp(path) // A kind that is not served any more cannot be missed.
-	case response.StatusCode == http.StatusForbidden && request.Context().Value(dispensable{}) != nil:
-		f.watches.giveUp(path)
-	case response.StatusCode != http.StatusOK:
-		f.watches.rejected(path, response.Status)
-	default:
-		f.watches.opened(path)
+	f.watches.update(path, func(s *state, _ time.Time) { s.answered(request, response, err) })
+	if err == nil && response.StatusCode == http.StatusOK {
 		response.Body = &body{ReadCloser: response.Body, ended: sync.OnceFunc(func() {
-			f.watches.closed(path)
-			if request.Context().Err() != nil { // KICK itself has ended it.
-				f.watches.giveUp(path)
-			}
+			f.watches.update(path, func(s *state, now time.Time) { s.closed(request, now) })
 		})}
 	}
 	return response, err
@@ -118,46 +106,51 @@ func (f *follower) RoundTrip(request *http.Request) (*http.Response, error) {
 // WrappedRoundTripper implements the interface by which client-go finds the transport below a wrapper.
 func (f *follower) WrappedRoundTripper() http.RoundTripper { return f.next }
 
-func (w *Watches) trying(path string) {
+// update changes the state of a path under the lock.
+func (w *Watches) update(path string, change func(s *state, now time.Time)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now := w.clock.Now()
-	if s := w.known[path]; s == nil {
-		w.known[path] = &state{missing: now}
-	} else if s.open == 0 && s.tried.IsZero() {
+	if w.known[path] == nil {
+		w.known[path] = &state{}
+	}
+	change(w.known[path], w.clock.Now())
+}
+
+func (s *state) trying(now time.Time) {
+	if s.open == 0 && s.tried.IsZero() {
 		s.missing = now
 	}
-	w.known[path].tried = now
+	s.tried = now
 }
 
-func (w *Watches) rejected(path, why string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.known[path].lastRejected = why
+func (s *state) answered(request *http.Request, response *http.Response, err error) {
+	switch {
+	case err != nil:
+		s.lastRejected = err.Error()
+	case response.StatusCode == http.StatusNotFound && !strings.HasPrefix(request.URL.Path, ownKinds):
+		s.giveUp() // A kind that is not served any more cannot be missed.
+	case response.StatusCode == http.StatusForbidden && request.Context().Value(dispensable{}) != nil:
+		s.giveUp()
+	case response.StatusCode != http.StatusOK:
+		s.lastRejected = response.Status
+	default:
+		s.open++
+		s.lastRejected = "it ended"
+	}
 }
 
-func (w *Watches) opened(path string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.known[path].open++
-	w.known[path].lastRejected = "it ended"
-}
-
-func (w *Watches) closed(path string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	s := w.known[path]
+func (s *state) closed(request *http.Request, now time.Time) {
 	if s.open--; s.open == 0 {
-		s.missing = w.clock.Now()
-		s.tried = s.missing
+		s.missing, s.tried = now, now
+	}
+	if request.Context().Err() != nil { // KICK itself has ended it.
+		s.giveUp()
 	}
 }
 
 // giveUp excludes a path from Check until the next attempt to watch it.
-func (w *Watches) giveUp(path string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if s := w.known[path]; s.open == 0 {
+func (s *state) giveUp() {
+	if s.open == 0 {
 		s.tried = time.Time{}
 	}
 }
