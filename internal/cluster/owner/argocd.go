@@ -25,8 +25,8 @@ const (
 // argoApplication holds the fields of an Application that KICK reads (argoproj/argo-cd, pkg/apis/application/v1alpha1/types.go).
 type argoApplication struct {
 	Spec struct {
-		Project     string          `json:"project"`
-		Destination argoDestination `json:"destination"`
+		Project     string             `json:"project"`
+		Destination gitops.Destination `json:"destination"`
 		SyncPolicy  struct {
 			Automated *struct {
 				Enabled  *bool `json:"enabled"`
@@ -49,12 +49,6 @@ type argoApplication struct {
 		} `json:"sync"`
 		Resources []argoResource `json:"resources"`
 	} `json:"status"`
-}
-
-type argoDestination struct {
-	Server    string `json:"server"`
-	Name      string `json:"name"`
-	Namespace string `json:"namespace"`
 }
 
 type argoResource struct {
@@ -80,7 +74,7 @@ func parseApplication(options Options, object *unstructured.Unstructured) any {
 	a := &gitops.Application{
 		Namespace: object.GetNamespace(), Name: object.GetName(),
 		Deleting: object.GetDeletionTimestamp() != nil, SkipReconcile: skip, RefreshRequested: refresh,
-		Project: read.Spec.Project, Destination: gitops.Destination(read.Spec.Destination),
+		Project: read.Spec.Project, Destination: read.Spec.Destination,
 		ControllerNamespace: options.plane(read.Status.ControllerNamespace, object.GetNamespace()),
 		Sync: gitops.Sync{
 			Status: read.Status.Sync.Status, Outdated: outdated(object.Object), Attempt: attempt(object.Object),
@@ -137,31 +131,17 @@ func (o Options) plane(said, application string) string {
 // argoProject holds the fields of an AppProject that KICK reads.
 type argoProject struct {
 	Spec struct {
-		SourceNamespaces []string     `json:"sourceNamespaces"`
-		SyncWindows      []argoWindow `json:"syncWindows"`
+		SourceNamespaces []string            `json:"sourceNamespaces"`
+		SyncWindows      []gitops.SyncWindow `json:"syncWindows"`
 	} `json:"spec"`
-}
-
-type argoWindow struct {
-	Kind         string   `json:"kind"`
-	Schedule     string   `json:"schedule"`
-	Duration     string   `json:"duration"`
-	TimeZone     string   `json:"timeZone"`
-	Applications []string `json:"applications"`
-	Namespaces   []string `json:"namespaces"`
-	Clusters     []string `json:"clusters"`
-	AndOperator  bool     `json:"andOperator"`
-	ManualSync   bool     `json:"manualSync"`
 }
 
 func parseProject(_ Options, object *unstructured.Unstructured) any {
 	var read argoProject
 	decode(object, &read)
-	p := &gitops.Project{Name: object.GetName(), Labels: object.GetLabels(), SourceNamespaces: read.Spec.SourceNamespaces}
-	for _, w := range read.Spec.SyncWindows {
-		p.Windows = append(p.Windows, gitops.SyncWindow(w))
+	return &gitops.Project{
+		Name: object.GetName(), Labels: object.GetLabels(), SourceNamespaces: read.Spec.SourceNamespaces, Windows: read.Spec.SyncWindows,
 	}
-	return p
 }
 
 // globalProject is an entry of the setting globalProjects.

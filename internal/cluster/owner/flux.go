@@ -48,19 +48,11 @@ type fluxCondition struct {
 	LastTransitionTime metav1.Time `json:"lastTransitionTime"`
 }
 
-func parseKustomization(_ Options, object *unstructured.Unstructured) any {
-	return parseFlux(gitops.Kustomization, object)
-}
-
-func parseHelmRelease(_ Options, object *unstructured.Unstructured) any {
-	return parseFlux(gitops.HelmRelease, object)
-}
-
-func parseFlux(kind string, object *unstructured.Unstructured) any {
+func parseFlux(_ Options, object *unstructured.Unstructured) any {
 	var read fluxObject
 	decode(object, &read)
 	o := &gitops.FluxObject{
-		Kind: kind, Namespace: object.GetNamespace(), Name: object.GetName(),
+		Kind: object.GetKind(), Namespace: object.GetNamespace(), Name: object.GetName(),
 		Deleting: object.GetDeletionTimestamp() != nil, Suspended: read.Spec.Suspend,
 		Remote:     at(object.Object, "spec", "kubeConfig") != nil,
 		Generation: object.GetGeneration(), ObservedGeneration: read.Status.ObservedGeneration,

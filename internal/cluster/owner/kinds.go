@@ -54,11 +54,11 @@ var kinds = map[string]*kind{
 		resource: schema.GroupVersionResource{Version: "v1", Resource: "configmaps"},
 	},
 	gitops.Kustomization: {
-		name: gitops.Kustomization, provider: v1alpha1.ProviderFlux, parse: parseKustomization,
+		name: gitops.Kustomization, provider: v1alpha1.ProviderFlux, parse: parseFlux,
 		resource: schema.GroupVersionResource{Group: "kustomize.toolkit.fluxcd.io", Version: "v1", Resource: "kustomizations"},
 	},
 	gitops.HelmRelease: {
-		name: gitops.HelmRelease, provider: v1alpha1.ProviderFlux, parse: parseHelmRelease,
+		name: gitops.HelmRelease, provider: v1alpha1.ProviderFlux, parse: parseFlux,
 		resource: schema.GroupVersionResource{Group: "helm.toolkit.fluxcd.io", Version: "v2", Resource: "helmreleases"},
 	},
 }

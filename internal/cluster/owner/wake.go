@@ -9,10 +9,11 @@ import (
 
 // changed calls Changed with the workloads that an object lists or listed. For a project or the settings, these are the
 // workloads of all affected Applications.
-func (r *Reader) changed(ctx context.Context, old, next *entry) {
+func (r *Reader) changed(ctx context.Context, before, after any) {
 	var ids []gitops.ID
-	for _, e := range []*entry{old, next} {
-		if e == nil {
+	for _, object := range []any{before, after} {
+		e, exists := object.(*entry)
+		if !exists {
 			continue
 		}
 		switch o := e.facts.(type) {

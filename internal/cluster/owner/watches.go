@@ -29,11 +29,7 @@ func (r *Reader) watch(k *kind) *optional.Watch {
 			providers, err := r.Wanted(ctx)
 			return slices.Contains(kindsOf(providers), k) && r.watches.needs(k), err
 		},
-		Changed: func(ctx context.Context, before, after any) {
-			old, _ := before.(*entry)
-			next, _ := after.(*entry)
-			r.changed(ctx, old, next)
-		},
+		Changed: r.changed,
 		Turned: func(ctx context.Context) {
 			if k.name == applicationKind && r.watches.needs(kinds[projectKind]) {
 				r.watcher.Nudge()

@@ -100,7 +100,11 @@ type Application struct {
 }
 
 // Destination is where an Application deploys to.
-type Destination struct{ Server, Name, Namespace string }
+type Destination struct {
+	Server    string `json:"server"`
+	Name      string `json:"name"`
+	Namespace string `json:"namespace"`
+}
 
 // Operation is an operation that has not ended.
 type Operation struct{ Message string }

@@ -23,16 +23,18 @@ const maxWindowSteps = 2000
 
 // SyncWindow is a sync window of an AppProject as it is stored.
 type SyncWindow struct {
-	Kind     string
-	Schedule string
-	Duration string
-	TimeZone string
+	Kind     string `json:"kind"`
+	Schedule string `json:"schedule"`
+	Duration string `json:"duration"`
+	TimeZone string `json:"timeZone"`
 	// Applications, Namespaces and Clusters are globs that select where the window applies.
-	Applications, Namespaces, Clusters []string
+	Applications []string `json:"applications"`
+	Namespaces   []string `json:"namespaces"`
+	Clusters     []string `json:"clusters"`
 	// AndOperator requires all these lists to match. Without it, one list is enough.
-	AndOperator bool
+	AndOperator bool `json:"andOperator"`
 	// ManualSync lets syncs that a person asked for pass.
-	ManualSync bool
+	ManualSync bool `json:"manualSync"`
 }
 
 // windows holds while the sync windows of the Application's project do not permit a sync. A restart by KICK counts as
