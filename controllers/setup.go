@@ -145,7 +145,8 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	if err != nil {
 		return err
 	}
-	mounts.Wanted, mounts.Changed = c.followsCSI, c.wakeMounting
+	mounts.Wanted = func(ctx context.Context) (bool, error) { return c.policies.Ask(ctx, "", feature.SecretsStoreCSI) }
+	mounts.Changed = c.wakeMounting
 	mounts.Turned = c.policies.Show(feature.SecretsStoreCSI, mounts.Availability)
 	c.connectRollouts(argoRollouts)
 	budgets.Changed = c.restarts.WakeUnder

@@ -128,7 +128,8 @@ func answer(decision verdict, request admission.Request) admission.Response {
 	response := admission.Allowed("")
 	objected, target := objection(decision), writtenTo(request)
 	if decision.runner.Name != "" {
-		objected, target = short(decision.runner)+" runs this template, and a stamp here starts a release of it; "+objected, decision.runner
+		objected = decision.runner.ID().String() + " runs this template, and a stamp here starts a release of it; " + objected
+		target = decision.runner
 	}
 	switch {
 	case decision.rule == ruleTemplateOnly:

@@ -17,7 +17,7 @@ func writtenTo(request admission.Request) workload.Key {
 
 // command is a command of the plugin for a workload. It ends a message, so that people can copy it.
 func command(verb string, target workload.Key) string {
-	return fmt.Sprintf("kubectl kick %s %s -n %s", verb, short(target), target.Namespace)
+	return fmt.Sprintf("kubectl kick %s %s -n %s", verb, target.ID(), target.Namespace)
 }
 
 // named names a policy, and says so if it restarts nothing at present.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	logf "sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -52,9 +51,6 @@ func judgeLent(w write) verdict {
 	return decision
 }
 
-// short names a workload as kubectl does.
-func short(key workload.Key) string { return strings.ToLower(string(key.Kind)) + "/" + key.Name }
-
 // missedRunners names the workloads of a namespace that no policy manages, although the judged one selects the template that they run.
 func missedRunners(ctx context.Context, scopes *facts.Scopes, judged policy.Policy, workloads []*workload.Workload) []string {
 	byKey := make(map[workload.Key]*workload.Workload, len(workloads))
@@ -70,7 +66,7 @@ func missedRunners(ctx context.Context, scopes *facts.Scopes, judged policy.Poli
 		others, err := scopes.Policies(ctx, lender.Namespace)
 		others = slices.DeleteFunc(others, func(other policy.Policy) bool { return other.Name == judged.Name })
 		if err == nil && !policy.ScopeOf(others, w.Described()).Managed() {
-			missed = append(missed, fmt.Sprintf("%s (for %s)", short(w.Key), short(lender)))
+			missed = append(missed, fmt.Sprintf("%s (for %s)", w.Key.ID(), lender.ID()))
 		}
 	}
 	return missed

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/owner"
 	"github.com/kick-dev/kick/internal/core/notify"
+	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/telemetry"
 )
 
@@ -19,7 +20,7 @@ func (o *options) bindNotifications(flags *flag.FlagSet) {
 		"Hosts that KickNotifications may send to, separated by commas, such as hooks.example.com, *.example.com or "+
 			"https://hooks.example.com:8443; without any, no message is sent. May be given several times.",
 		func(text string) error {
-			hosts, err := notify.ParseHosts(listOf(text))
+			hosts, err := notify.ParseHosts(words.Split(text))
 			o.notifications.Hosts = append(o.notifications.Hosts, hosts...)
 			return err
 		})
@@ -27,7 +28,7 @@ func (o *options) bindNotifications(flags *flag.FlagSet) {
 		"Secrets, as namespace/name and separated by commas, that KickNotifications may use even if they lack the label. "+
 			"May be given several times.",
 		func(text string) error {
-			for _, item := range listOf(text) {
+			for _, item := range words.Split(text) {
 				namespace, name, found := strings.Cut(item, "/")
 				if !found || namespace == "" || name == "" || strings.Contains(name, "/") {
 					return fmt.Errorf("%q is not of the form namespace/name", item)

@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/validation"
@@ -17,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/owner"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/history"
+	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/webhooks"
 )
 
@@ -152,21 +152,10 @@ func (o *options) bindGuard(flags *flag.FlagSet) {
 		extendList(&o.exempt.Groups))
 }
 
-// listOf splits a list at its commas.
-func listOf(text string) []string {
-	var list []string
-	for item := range strings.SplitSeq(text, ",") {
-		if item = strings.TrimSpace(item); item != "" {
-			list = append(list, item)
-		}
-	}
-	return list
-}
-
 // setList returns a flag parser that replaces the list.
 func setList(list *[]string) func(string) error {
 	return func(text string) error {
-		*list = listOf(text)
+		*list = words.Split(text)
 		return nil
 	}
 }
@@ -174,7 +163,7 @@ func setList(list *[]string) func(string) error {
 // extendList returns a flag parser that appends to the list.
 func extendList(list *[]string) func(string) error {
 	return func(text string) error {
-		*list = append(*list, listOf(text)...)
+		*list = append(*list, words.Split(text)...)
 		return nil
 	}
 }

@@ -55,20 +55,18 @@ func (r *Controller) usersOfSecret(ctx context.Context, secret client.Object) ([
 // notificationsOfRequest queues the notifications of a namespace when a request is created, advances or is deleted. It
 // remembers an end, because the request may reopen before a worker is free.
 func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.Object, types.NamespacedName] {
-	add := func(ctx context.Context, request *v1alpha1.KickRequest, ended *notify.Event, q queue.Queue[types.NamespacedName]) {
-		for _, n := range r.notificationsIn(ctx, request.Namespace) {
+	add := func(ctx context.Context, request client.Object, ended *notify.Event, q queue.Queue[types.NamespacedName]) {
+		for _, n := range r.notificationsIn(ctx, request.GetNamespace()) {
 			name := client.ObjectKeyFromObject(&n)
 			if ended != nil {
-				r.states.of(name).rememberEnd(request.UID, *ended)
+				r.states.of(name).rememberEnd(request.GetUID(), *ended)
 			}
 			q.Add(name)
 		}
 	}
 	return handler.TypedFuncs[client.Object, types.NamespacedName]{
 		CreateFunc: func(ctx context.Context, e event.TypedCreateEvent[client.Object], q queue.Queue[types.NamespacedName]) {
-			if request, ok := e.Object.(*v1alpha1.KickRequest); ok {
-				add(ctx, request, nil, q)
-			}
+			add(ctx, e.Object, nil, q)
 		},
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q queue.Queue[types.NamespacedName]) {
 			before, _ := e.ObjectOld.(*v1alpha1.KickRequest)
@@ -83,9 +81,7 @@ func (r *Controller) notificationsOfRequest() handler.TypedEventHandler[client.O
 			add(ctx, after, end, q)
 		},
 		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[client.Object], q queue.Queue[types.NamespacedName]) {
-			if request, ok := e.Object.(*v1alpha1.KickRequest); ok {
-				add(ctx, request, nil, q) // Its unsent events are deleted with it.
-			}
+			add(ctx, e.Object, nil, q) // Its unsent events are deleted with it.
 		},
 	}
 }

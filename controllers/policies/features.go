@@ -28,6 +28,12 @@ func (r *Controller) Show(f *feature.Feature, availability func(context.Context)
 	return func(ctx context.Context) { r.wakeAsking(ctx, f) }
 }
 
+// Ask reports whether a policy asks for a feature in a namespace. The empty name stands for all namespaces.
+func (r *Controller) Ask(ctx context.Context, namespace string, f *feature.Feature) (bool, error) {
+	stored, err := r.Scopes.Stored(ctx, namespace)
+	return slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool { return f.Asked(&p.Terms().Discovery) }), err
+}
+
 func (r *Controller) wakeAsking(ctx context.Context, f *feature.Feature) {
 	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
 	if err != nil {

@@ -39,10 +39,7 @@ func (f *Flusher) Schedule() {
 	}
 }
 
-// NeedLeaderElection implements manager.LeaderElectionRunnable: only the leader writes the ledger.
-func (f *Flusher) NeedLeaderElection() bool { return true }
-
-// Start implements manager.Runnable.
+// Start implements manager.Runnable. Only the leader runs it, because only the leader writes the ledger.
 func (f *Flusher) Start(ctx context.Context) error {
 	for {
 		select {

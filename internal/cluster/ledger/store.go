@@ -127,15 +127,11 @@ func (s *Store) PutAll(ctx context.Context, namespace string, records map[deps.S
 
 // Forget removes the record of a source and returns when that is durable.
 func (s *Store) Forget(ctx context.Context, key source.Key) error {
-	book := s.book(key.Namespace, false)
-	if book == nil {
-		return nil
-	}
-	present := book.get(key.Source)
+	present := s.Get(key)
 	if present == nil {
 		return nil
 	}
-	return book.commit(ctx, map[deps.Source]change{key.Source: {before: present}})
+	return s.book(key.Namespace, true).commit(ctx, map[deps.Source]change{key.Source: {before: present}})
 }
 
 // Note changes a record in memory, and a later write makes it durable. Use it only for facts that may be lost, such as a

@@ -40,24 +40,13 @@ func (p Pattern) Matches(name string) bool {
 	return true
 }
 
-// Entries splits a list at its commas.
-func Entries(list string) []string {
-	var names []string
-	for name := range strings.SplitSeq(list, ",") {
-		if name = strings.TrimSpace(name); name != "" {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
 func isName(text string) bool { return len(validation.IsDNS1123Subdomain(text)) == 0 }
 
 // parsePatterns reads a list of Reloader, and says which entries it skips. Like Reloader, it anchors an entry without brackets, so that
 // a|b means "begins with a or ends with b".
 func parsePatterns(list string) (patterns []Pattern, complaint string) {
 	var invalid, large []string
-	all, left := Entries(list), mostSteps
+	all, left := words.Split(list), mostSteps
 	for _, text := range all[:min(len(all), deps.MostNamed)] {
 		if isName(text) {
 			patterns = append(patterns, Pattern{Text: text, spelled: true, open: strings.Contains(text, ".")})

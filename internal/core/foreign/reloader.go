@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // Names are the names of Reloader's annotations, which its flags can change. The tags are those under which Reloader publishes them.
@@ -109,7 +110,7 @@ func (n *Names) trigger(w Annotated, names kindNames, all bool) Trigger {
 		Auto:     isTrue(from[n.Auto]) || isTrue(from[names.auto]),
 		Search:   from[n.Search] == "true",
 		Unasked:  all && from[n.Auto] == "" && from[names.auto] == "",
-		Excluded: Entries(excluded),
+		Excluded: words.Split(excluded),
 	}
 	if list := from[names.reload]; strings.Trim(list, ", \t\r\n") != "" {
 		trigger.named = sync.OnceValue(func() []Pattern {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // The annotations of Wave. It reads them on the workload alone.
@@ -34,7 +35,7 @@ func waveTriggers(w Annotated) Triggers {
 // waveExtras reads a list of names, each with or without a namespace. KICK skips other namespaces: whoever edits a workload would learn
 // when any Secret changes.
 func waveExtras(w Annotated, annotation string) (near []Pattern, skipped []string) {
-	for i, entry := range Entries(w.Own[annotation]) {
+	for i, entry := range words.Split(w.Own[annotation]) {
 		if name := strings.TrimPrefix(entry, w.Namespace+"/"); i < deps.MostNamed && isName(name) {
 			near = append(near, Pattern{Text: name, spelled: true})
 		} else {

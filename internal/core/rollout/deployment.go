@@ -20,7 +20,7 @@ const progressDeadlineExceeded = "ProgressDeadlineExceeded"
 func OfDeployment(deployment *appsv1.Deployment) State {
 	status := &deployment.Status
 	state := State{Paused: deployment.Spec.Paused, Available: status.AvailableReplicas > 0}
-	desired := replicas(deployment.Spec.Replicas)
+	desired := ptr.Deref(deployment.Spec.Replicas, 1)
 	state.Replicas, state.Surges = desired, deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType
 	state.Keeps = deploymentKeeps(&deployment.Spec.Strategy, desired)
 	if status.ObservedGeneration < deployment.Generation {
@@ -101,12 +101,4 @@ func DeploymentRevision(deployment metav1.Object, digest string, updated bool, r
 		return Revision{}, false
 	}
 	return Revision{Name: same.Name, CreatedAt: same.CreationTimestamp.Time}, true
-}
-
-// replicas resolves the API's default of one replica.
-func replicas(value *int32) int32 {
-	if value == nil {
-		return 1
-	}
-	return *value
 }

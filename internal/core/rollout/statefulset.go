@@ -5,6 +5,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 )
 
 // OfStatefulSet returns the state of a StatefulSet's rollout.
@@ -12,7 +13,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	state := State{
 		OnDelete: set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType,
 		Partial:  partition(set) > 0, Available: set.Status.ReadyReplicas > 0,
-		Replicas: replicas(set.Spec.Replicas), Unordered: set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
+		Replicas: ptr.Deref(set.Spec.Replicas, 1), Unordered: set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
 	}
 	status := &set.Status
 	desired := state.Replicas
@@ -50,7 +51,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 // ordered adds advice for a StatefulSet with ordered Pods. Its controller waits for an unready Pod even after the faulty template is
 // replaced (kubernetes/kubernetes#67250).
 func ordered(set *appsv1.StatefulSet) string {
-	if set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement || set.Status.ReadyReplicas >= replicas(set.Spec.Replicas) {
+	if set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement || set.Status.ReadyReplicas >= ptr.Deref(set.Spec.Replicas, 1) {
 		return ""
 	}
 	return "; a Pod that does not get ready holds up the others and its own update until somebody deletes it"
@@ -59,10 +60,10 @@ func ordered(set *appsv1.StatefulSet) string {
 // partition is the ordinal below which Pods keep their older template.
 func partition(set *appsv1.StatefulSet) int32 {
 	rolling := set.Spec.UpdateStrategy.RollingUpdate
-	if rolling == nil || rolling.Partition == nil {
+	if rolling == nil {
 		return 0
 	}
-	return *rolling.Partition
+	return ptr.Deref(rolling.Partition, 0)
 }
 
 // StatefulSetRevision finds the revision a StatefulSet is updating its Pods to. The controller must have seen the spec.

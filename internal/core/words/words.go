@@ -1,4 +1,4 @@
-// Package words keeps the messages of KICK short.
+// Package words keeps the messages of KICK short, and reads lists that people write.
 package words
 
 import (
@@ -31,3 +31,14 @@ func First(most int, names []string, omitted int) string {
 
 // Some lists the first three names and counts the others.
 func Some(names []string) string { return First(3, names, 0) }
+
+// Split returns the entries of a list with commas, without blanks and empty entries.
+func Split(list string) []string {
+	var entries []string
+	for entry := range strings.SplitSeq(list, ",") {
+		if entry = strings.TrimSpace(entry); entry != "" {
+			entries = append(entries, entry)
+		}
+	}
+	return entries
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 const waveHasStopped = "Wave keeps its new Pods from being scheduled, since a source is missing: before Wave goes, create that source, " +
@@ -47,7 +48,7 @@ func judgeWave(w Workload) verdict {
 
 // extra reports the sources that Wave watches in addition to the consumed sources.
 func (v *verdict) extra(namespace string, kind v1alpha1.SourceKind, value string) {
-	for _, name := range foreign.Entries(value) {
+	for _, name := range words.Split(value) {
 		switch name = strings.TrimPrefix(name, namespace+"/"); {
 		case !v.covered:
 		case strings.Contains(name, "/"):
