@@ -11,6 +11,7 @@ import (
 	_ "time/tzdata" // A schedule's time zone must not depend on the image.
 
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 
 	"github.com/kick-dev/kick/internal/cluster/apiserver"
 	"github.com/kick-dev/kick/internal/process"
@@ -41,7 +42,7 @@ func run(o options) error {
 		return nil
 	}
 	process.SaveMemory(o.pprofAddress != "" && o.pprofAddress != "0")
-	ctrl.SetLogger(telemetry.NewLogger(&o.logging))
+	ctrl.SetLogger(zap.New(zap.UseFlagOptions(&o.logging)))
 	ctx := ctrl.SetupSignalHandler()
 	probes, err := readiness.ServeProbes(o.probeAddress)
 	if err != nil {

@@ -1,3 +1,4 @@
+// Package telemetry sets up the manager's exporter of traces, and who may read its metrics. Package report decides what they say.
 package telemetry
 
 import (
