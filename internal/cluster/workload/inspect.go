@@ -43,19 +43,19 @@ func (i *Inspection) Revision(ctx context.Context) (*rollout.Revision, error) {
 		if err := i.listReplicaSets(ctx); err != nil {
 			return nil, err
 		}
-		return found(rollout.DeploymentRevision(w.object, w.template.digest, w.updated, i.replicaSets))
+		return rollout.DeploymentRevision(w.object, w.template.digest, w.updated, i.replicaSets), nil
 	}
 	var revisions appsv1.ControllerRevisionList
 	if err := i.list(ctx, &revisions); err != nil {
 		return nil, err
 	}
 	if !w.kind.newestRevision {
-		return found(rollout.StatefulSetRevision(w.object, w.updateRevision, revisions.Items))
+		return rollout.StatefulSetRevision(w.object, w.updateRevision, revisions.Items), nil
 	}
 	if same, err := i.unchanged(ctx); !same {
 		return nil, err
 	}
-	return found(rollout.DaemonSetRevision(w.object, revisions.Items))
+	return rollout.DaemonSetRevision(w.object, revisions.Items), nil
 }
 
 // unchanged reports whether the workload still has the same spec. For a kind whose newest revision counts as current, a
@@ -67,13 +67,6 @@ func (i *Inspection) unchanged(ctx context.Context) (bool, error) {
 		return false, fmt.Errorf("read workload %s: %w", i.workload.Key, err)
 	}
 	return err == nil && present.GetUID() == i.workload.UID() && present.GetGeneration() == i.workload.Generation(), nil
-}
-
-func found(revision rollout.Revision, ok bool) (*rollout.Revision, error) {
-	if !ok {
-		return nil, nil
-	}
-	return &revision, nil
 }
 
 // ListPods lists the Pods that belong to the workload. Stragglers, Obstacle and Evicted go by that list.

@@ -48,7 +48,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 
 // DaemonSetRevision finds the current revision of a DaemonSet: the newest, since the controller renumbers an older one
 // that it goes back to. The controller must have seen the spec.
-func DaemonSetRevision(set metav1.Object, revisions []appsv1.ControllerRevision) (Revision, bool) {
+func DaemonSetRevision(set metav1.Object, revisions []appsv1.ControllerRevision) *Revision {
 	var newest *appsv1.ControllerRevision
 	for i := range revisions {
 		revision := &revisions[i]
@@ -58,7 +58,7 @@ func DaemonSetRevision(set metav1.Object, revisions []appsv1.ControllerRevision)
 		}
 	}
 	if newest == nil {
-		return Revision{}, false
+		return nil
 	}
-	return Revision{Name: newest.Name, CreatedAt: newest.CreationTimestamp.Time}, true
+	return &Revision{Name: newest.Name, CreatedAt: newest.CreationTimestamp.Time}
 }

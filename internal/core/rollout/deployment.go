@@ -78,7 +78,7 @@ func (s *State) failed(conditions []appsv1.DeploymentCondition) {
 // DeploymentRevision finds the ReplicaSet with the Deployment's template, as the controller does. The revision number can mislead:
 // a controller that also has to scale notes the new generation while number and conditions still belong to the former template.
 // digest is the Digest of the template, and updated is true if the status counts Pods of it. The controller must have seen the spec.
-func DeploymentRevision(deployment metav1.Object, digest string, updated bool, replicaSets []appsv1.ReplicaSet) (Revision, bool) {
+func DeploymentRevision(deployment metav1.Object, digest string, updated bool, replicaSets []appsv1.ReplicaSet) *Revision {
 	number := deployment.GetAnnotations()[revisionAnnotation]
 	var same, numbered *appsv1.ReplicaSet
 	for i := range replicaSets {
@@ -98,7 +98,7 @@ func DeploymentRevision(deployment metav1.Object, digest string, updated bool, r
 		same = numbered // The controller has found it. To KICK the templates differ where one says 1024 and the other 1Ki.
 	}
 	if same == nil {
-		return Revision{}, false
+		return nil
 	}
-	return Revision{Name: same.Name, CreatedAt: same.CreationTimestamp.Time}, true
+	return &Revision{Name: same.Name, CreatedAt: same.CreationTimestamp.Time}
 }

@@ -64,9 +64,12 @@ func TestDeploymentRevisionIsTheOwnedReplicaSetOfTheSameTemplate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := deployment(tc.change)
-			got, found := rollout.DeploymentRevision(d, rollout.Digest(&d.Spec.Template), d.Status.UpdatedReplicas > 0, sets)
-			if got.Name != tc.want || found != (tc.want != "") || found && !got.CreatedAt.Equal(created) {
-				t.Errorf("revision %+v (found %v), want %q", got, found, tc.want)
+			got := rollout.DeploymentRevision(d, rollout.Digest(&d.Spec.Template), d.Status.UpdatedReplicas > 0, sets)
+			if got == nil && tc.want == "" {
+				return
+			}
+			if got == nil || got.Name != tc.want || !got.CreatedAt.Equal(created) {
+				t.Errorf("revision %+v, want %q", got, tc.want)
 			}
 		})
 	}
@@ -118,10 +121,10 @@ func TestControllerRevisionOfTheSets(t *testing.T) {
 		revision("db-1", 1, set), revision("db-2", 2, set),
 		revision("log-1", 3, daemons), revision("log-2", 2, daemons),
 	}
-	if got, found := rollout.StatefulSetRevision(set, set.Status.UpdateRevision, revisions); !found || got.Name != "db-2" {
-		t.Errorf("StatefulSet: %+v (found %v), want the update revision db-2", got, found)
+	if got := rollout.StatefulSetRevision(set, set.Status.UpdateRevision, revisions); got == nil || got.Name != "db-2" {
+		t.Errorf("StatefulSet: %+v, want the update revision db-2", got)
 	}
-	if got, found := rollout.DaemonSetRevision(daemons, revisions); !found || got.Name != "log-1" {
-		t.Errorf("DaemonSet: %+v (found %v), want log-1, which was renumbered by a rollback", got, found)
+	if got := rollout.DaemonSetRevision(daemons, revisions); got == nil || got.Name != "log-1" {
+		t.Errorf("DaemonSet: %+v, want log-1, which was renumbered by a rollback", got)
 	}
 }

@@ -67,12 +67,12 @@ func partition(set *appsv1.StatefulSet) int32 {
 }
 
 // StatefulSetRevision finds the revision a StatefulSet is updating its Pods to. The controller must have seen the spec.
-func StatefulSetRevision(set metav1.Object, updateRevision string, revisions []appsv1.ControllerRevision) (Revision, bool) {
+func StatefulSetRevision(set metav1.Object, updateRevision string, revisions []appsv1.ControllerRevision) *Revision {
 	for i := range revisions {
 		revision := &revisions[i]
 		if metav1.IsControlledBy(revision, set) && revision.Name == updateRevision {
-			return Revision{Name: revision.Name, CreatedAt: revision.CreationTimestamp.Time}, true
+			return &Revision{Name: revision.Name, CreatedAt: revision.CreationTimestamp.Time}
 		}
 	}
-	return Revision{}, false
+	return nil
 }
