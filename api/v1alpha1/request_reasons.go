@@ -48,6 +48,11 @@ const (
 	// `restart.rolloutDeadline`.
 	// Do: Wait, or override. See [Helm](gitops.md#helm).
 	ReasonHelmInProgress = "HelmInProgress"
+	// ReasonReleaseFailed (WaitingForGate): the change belongs to a release of Helm or Argo Rollouts that has failed. A restart would
+	// run the old code with the settings of that release.
+	// Ends: With the next release, a new change of the source, or a manual restart.
+	// Do: Fix the release and deploy again, or restore the source. `kubectl kick restart` restarts with the current content.
+	ReasonReleaseFailed = "ReleaseFailed"
 	// ReasonQuietPeriod (WaitingForGate): KICK waits for further changes, to cover them with one restart. It also waits if a Secret that
 	// the CSI driver syncs has its former content again.
 	// Ends: By itself, after `restart.quietPeriod` without a change, and at the latest after `restart.maxQuiet`. The synced Secret waits

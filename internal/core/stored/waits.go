@@ -45,6 +45,7 @@ var (
 	MissingSource        = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMissingSource, Blocked, byPerson)
 	ConfigurationError   = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConfigurationError, Blocked, byPerson)
 	HelmInProgress       = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonHelmInProgress, AwaitingHelm, soon)
+	ReleaseFailed        = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseFailed, Blocked, byPerson)
 	QuietPeriod          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod, Collecting, soon)
 	VersionsKeepChanging = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonVersionsKeepChanging, Blocked, byPerson)
 	MinInterval          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMinInterval, Held, soon)
