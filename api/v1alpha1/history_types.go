@@ -48,6 +48,12 @@ type RestartRecord struct {
 	// +kubebuilder:validation:MaxItems=4
 	Proceeded []CanaryPassage `json:"proceeded,omitempty"`
 
+	// replacedRestartAt is the time for which somebody had scheduled a restart of the Argo Rollout. KICK has overwritten that value of
+	// spec.restartAt, so the scheduled restart does not happen.
+	//
+	// +optional
+	ReplacedRestartAt string `json:"replacedRestartAt,omitempty"`
+
 	// waited says what held the restart back.
 	//
 	// +optional

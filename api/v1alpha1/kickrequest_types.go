@@ -235,6 +235,12 @@ type KickRequestStatus struct {
 	// +optional
 	Progress *Progress `json:"progress,omitempty"`
 
+	// argoRelease is the release of an Argo Rollout that the waiting change belongs to. It stays until the request ends, so that KICK
+	// still knows the release after a revert.
+	//
+	// +optional
+	ArgoRelease *ArgoRelease `json:"argoRelease,omitempty"`
+
 	// waited says what has held the next restart back so far.
 	//
 	// +optional

@@ -53,6 +53,11 @@ const (
 	// Ends: With the next release, a new change of the source, or a manual restart.
 	// Do: Fix the release and deploy again, or restore the source. `kubectl kick restart` restarts with the current content.
 	ReasonReleaseFailed = "ReleaseFailed"
+	// ReasonReleaseInProgress (WaitingForGate): the change belongs to a [release of an Argo Rollout](rollouts.md#changes-of-a-release),
+	// and Pods of an earlier release still run. A restart would run the old code with the new settings.
+	// Ends: When the promotion has replaced those Pods and none is on standby, or with a later change or a manual restart.
+	// Do: Promote the release. `kubectl kick restart` restarts all Pods with the current content.
+	ReasonReleaseInProgress = "ReleaseInProgress"
 	// ReasonQuietPeriod (WaitingForGate): KICK waits for further changes, to cover them with one restart. It also waits if a Secret that
 	// the CSI driver syncs has its former content again.
 	// Ends: By itself, after `restart.quietPeriod` without a change, and at the latest after `restart.maxQuiet`. The synced Secret waits

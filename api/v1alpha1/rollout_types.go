@@ -107,6 +107,24 @@ type Health struct {
 	Unready []string `json:"unready,omitempty"`
 }
 
+// ArgoRelease is a release of an Argo Rollout.
+type ArgoRelease struct {
+	// podTemplateHash is the label rollouts-pod-template-hash of the release's Pods.
+	//
+	// +required
+	PodTemplateHash string `json:"podTemplateHash"`
+
+	// startedAt is when the release began.
+	//
+	// +required
+	StartedAt metav1.Time `json:"startedAt"`
+
+	// changesFrom is the earliest time of a change that belongs to the release. The latest is one quiet period after startedAt.
+	//
+	// +required
+	ChangesFrom metav1.Time `json:"changesFrom"`
+}
+
 // Progress records how far a rollout has come.
 type Progress struct {
 	// revision is the ReplicaSet or ControllerRevision that is rolled out.

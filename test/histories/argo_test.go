@@ -40,6 +40,7 @@ func (w *workload) syncRollout(present *revision) {
 	}
 	if s.current != present {
 		s.current, s.release = present, startingCanary
+		s.starts = append(s.starts, releaseStart{present, w.c.now})
 	}
 	if present == s.stable {
 		s.release = released
@@ -194,6 +195,12 @@ type argoStatus struct {
 	stable, current *revision
 	release         release
 	restartedAt     string
+	starts          []releaseStart
+}
+
+type releaseStart struct {
+	revision *revision
+	at       time.Time
 }
 
 // running returns the revisions from which an evicted Pod of a Rollout would return.

@@ -2,6 +2,7 @@ package histories
 
 import (
 	"slices"
+	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
@@ -24,6 +25,36 @@ func (w *workload) againstEviction(r rules) string {
 		return "its controller could evict no Pod"
 	default:
 		return ""
+	}
+}
+
+// leavesToRelease reports whether a Rollout's debt is from no later than the quiet period after a release began, and Pods from before that
+// release still run. A manual restart has to be made, unless a change has followed it.
+func (w *workload) leavesToRelease(v view, owed debt) bool {
+	follows := func(t target) bool { return t.at.Add(tolerance).After(owed.wish.RequestedAt.Time) }
+	if owed.wish != nil && !slices.ContainsFunc(w.c.targets(v), follows) {
+		return false
+	}
+	quiet := v.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
+	return slices.ContainsFunc(w.argo.starts, func(s releaseStart) bool {
+		earlier := func(p *pod) bool { return p.revision != s.revision && p.created.Before(s.at) }
+		return !owed.at.After(s.at.Add(time.Second+quiet+tolerance)) && slices.ContainsFunc(w.live(), earlier)
+	})
+}
+
+// endReleases promotes each release that a request waits for. A new release has to follow one that was reverted.
+func (m *machine) endReleases() {
+	for _, w := range m.c.sortedWorkloads() {
+		r := m.c.objects.request(w.key)
+		switch {
+		case r == nil, !w.isRollout():
+		case reasonOf(&r.Status) != v1alpha1.ReasonReleaseInProgress && reasonOf(&r.Status) != v1alpha1.ReasonReleaseFailed:
+		case w.argo.release == released:
+			w.bornFresh = false
+			w.respec(func(s *workloadSpec) { s.id.image += 1000 })
+		default:
+			w.steer(promoted)
+		}
 	}
 }
 

@@ -21,6 +21,8 @@ func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (
 		return since, false
 	case w.spec.onDelete && w.kicks.value != "" && w.spec.id.stamp == w.kicks.value:
 		return since, false // The stamp is there, and a person replaces the Pods.
+	case w.leavesToRelease(v, owed):
+		return since, false
 	case v.atRest:
 	case !owed.newerThan(w):
 		return since, false // The rollout is going to bring the change.

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/argo"
 )
 
 // listPods answers a list of Pods.
@@ -31,6 +32,9 @@ func (p *pod) object() corev1.Pod {
 		owner := &object.OwnerReferences[0]
 		owner.Kind, owner.Name, owner.UID = "ReplicaSet", p.revision.name, types.UID(p.revision.name)
 		object.Labels = map[string]string{appsv1.DefaultDeploymentUniqueLabelKey: strings.TrimPrefix(owner.Name, p.w.key.name+"-")}
+	}
+	if p.w.isRollout() {
+		object.Labels[argo.HashLabel] = p.revision.name
 	}
 	if p.deleted {
 		end := inSeconds(p.deletedAt.Add(grace))

@@ -64,7 +64,24 @@ func TestASecondRestartOfARolloutWaitsForItsRelease(t *testing.T) {
 	s.c.pass(time.Second)
 	s.expectPhase(v1alpha1.PhaseWaitingForRollout)
 	s.c.pass(time.Hour)
-	s.expectRestarts(2)
+	s.expectPhase(v1alpha1.PhaseWaitingForGate)
+	s.w.steer(promoted)
+	s.c.pass(time.Hour)
+	s.expectRestarts(1)
+	s.expectCurrent()
+}
+
+func TestAChangeThatHasLongWaitedIsNotLeftToARelease(t *testing.T) {
+	s := newRolloutScene(t)
+	s.lead()
+	s.policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = true })
+	s.rotate("2")
+	s.c.pass(time.Hour)
+	s.w.respec(func(spec *workloadSpec) { spec.id.image++ })
+	s.c.pass(time.Minute)
+	s.policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
+	s.c.pass(time.Minute)
+	s.expectRestarts(1)
 	s.expectCurrent()
 }
 

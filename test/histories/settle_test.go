@@ -22,6 +22,7 @@ func (m *machine) settle() {
 	for i := 0; i < 24 && (i < 2 || m.open() != ""); i++ {
 		c.pass(30 * time.Minute)
 		m.proceed()
+		m.endReleases()
 		m.replaceByHand(repaired.Add(3 * time.Minute)) // A manager may date a change as late as it hears of it.
 	}
 	if open := m.open(); open != "" {

@@ -27,7 +27,7 @@ func (e *Eviction) Blocked() string {
 	switch {
 	case e == nil:
 		return ""
-	case slices.Contains(e.Rollout.Status.Conditions, Condition{Type: "InvalidSpec", Status: metav1.ConditionTrue}):
+	case e.Rollout.condition("InvalidSpec").Status == metav1.ConditionTrue:
 		return "the controller of Argo Rollouts restarts nothing while the Rollout has the condition InvalidSpec; correct its spec"
 	case e.Rollout.Observed() < e.Rollout.Generation:
 		return cmp.Or(e.Stalled(), unobserved)

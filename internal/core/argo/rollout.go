@@ -64,6 +64,8 @@ type Strategy struct {
 	MaxUnavailable *intstr.IntOrString `json:"maxUnavailable"`
 	TrafficRouting *struct{}           `json:"trafficRouting"`
 	StableService  string              `json:"stableService"`
+
+	ScaleDownDelaySeconds *int32 `json:"scaleDownDelaySeconds"`
 }
 
 // Status is a part of the status.
@@ -85,6 +87,8 @@ type Status struct {
 type Condition struct {
 	Type   string                 `json:"type"`
 	Status metav1.ConditionStatus `json:"status"`
+
+	LastTransitionTime metav1.Time `json:"lastTransitionTime"`
 }
 
 // Clone returns a copy whose metadata may be modified. Nobody modifies the rest, so the copy shares it.
@@ -163,6 +167,14 @@ func (r *Rollout) set(hash string) *appsv1.ReplicaSet {
 		return nil
 	}
 	return &r.ReplicaSets[i]
+}
+
+// condition returns a condition of the Rollout, the zero value for none.
+func (r *Rollout) condition(name string) Condition {
+	if i := slices.IndexFunc(r.Status.Conditions, func(c Condition) bool { return c.Type == name }); i >= 0 {
+		return r.Status.Conditions[i]
+	}
+	return Condition{}
 }
 
 func wanted(set *appsv1.ReplicaSet) int32 { return ptr.Deref(set.Spec.Replicas, 1) }

@@ -56,6 +56,8 @@ type Input struct {
 	Evicts, HasBudget bool
 	// Eviction is what the restart of an Argo Rollout would meet, nil for other kinds.
 	Eviction *argo.Eviction
+	// ArgoRelease is the release of an Argo Rollout that has to deliver the changes, nil for none.
+	ArgoRelease *argo.Release
 	// Budget says which PodDisruptionBudget has no room, empty for none.
 	Budget string
 	// Canaries is the place of the workload among the others that its changes concern.
@@ -97,6 +99,7 @@ const (
 	LinkSyncWindows Name = "sync windows"
 	LinkSync        Name = "sync state"
 	LinkHelm        Name = "Helm release"
+	LinkArgoRelease Name = "Argo release"
 	LinkQuiet       Name = "quiet period"
 	LinkMinInterval Name = "minimum interval"
 	LinkEviction    Name = "eviction"
@@ -129,6 +132,7 @@ var chain = []struct {
 	{LinkSyncWindows, syncWindows, whyOwnerAllows, passable},
 	{LinkSync, inSync, whyOwnerAllows, passable},
 	{LinkHelm, release, whyReleaseAllows, passable},
+	{LinkArgoRelease, argoRelease, whyArgoReleaseAllows, passable},
 	{LinkQuiet, quiet, whyQuiet, binding},
 	{LinkMinInterval, minInterval, whyIntervalAllows, binding},
 	{LinkEviction, eviction, whyEvictionAllows, binding},

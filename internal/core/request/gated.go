@@ -39,6 +39,7 @@ func (r restart) gateInput() gate.Input {
 		input.Regressed = facts.Regressed
 	}
 	input.Eviction, input.Evicts, input.HasBudget = facts.Eviction, r.Rollout.Evicts, len(facts.Budgets.Selecting) > 0
+	input.ArgoRelease = r.argoRelease()
 	input.Canaries = facts.Peers.Place(r.question())
 	if facts.Budgets.Counted {
 		input.Budget = disruption.Hold(facts.Budgets.Selecting, r.Rollout, r.Brings.Newest())

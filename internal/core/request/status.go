@@ -77,7 +77,7 @@ func (d decision) status(phase v1alpha1.Phase, reason, message string) v1alpha1.
 	if d.Situation == assess.Stale {
 		status.Certificate = d.Certificate.DeepCopy()
 	}
-	status.AdoptedAt = d.adoptedAt()
+	status.AdoptedAt, status.ArgoRelease = d.adoptedAt(), d.rememberedRelease(phase)
 	if latest := d.Changes.Latest(); !latest.IsZero() {
 		status.LatestObservedDependencyChange = new(metav1.NewMicroTime(latest))
 	}

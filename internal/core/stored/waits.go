@@ -46,6 +46,7 @@ var (
 	ConfigurationError   = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConfigurationError, Blocked, byPerson)
 	HelmInProgress       = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonHelmInProgress, AwaitingHelm, soon)
 	ReleaseFailed        = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseFailed, Blocked, byPerson)
+	ReleaseInProgress    = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseInProgress, Blocked, eventually)
 	QuietPeriod          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod, Collecting, soon)
 	VersionsKeepChanging = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonVersionsKeepChanging, Blocked, byPerson)
 	MinInterval          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMinInterval, Held, soon)

@@ -210,6 +210,30 @@ spec:
                   for as long as it has this field.
                 format: date-time
                 type: string
+              argoRelease:
+                description: |-
+                  argoRelease is the release of an Argo Rollout that the waiting change belongs to. It stays until the request ends, so that KICK
+                  still knows the release after a revert.
+                properties:
+                  changesFrom:
+                    description: changesFrom is the earliest time of a change that
+                      belongs to the release. The latest is one quiet period after
+                      startedAt.
+                    format: date-time
+                    type: string
+                  podTemplateHash:
+                    description: podTemplateHash is the label rollouts-pod-template-hash
+                      of the release's Pods.
+                    type: string
+                  startedAt:
+                    description: startedAt is when the release began.
+                    format: date-time
+                    type: string
+                required:
+                - changesFrom
+                - podTemplateHash
+                - startedAt
+                type: object
               causes:
                 description: causes lists the changes the request is about, newest
                   first, at most 16.
@@ -598,6 +622,11 @@ spec:
                         maxItems: 4
                         type: array
                         x-kubernetes-list-type: atomic
+                      replacedRestartAt:
+                        description: |-
+                          replacedRestartAt is the time for which somebody had scheduled a restart of the Argo Rollout. KICK has overwritten that value of
+                          spec.restartAt, so the scheduled restart does not happen.
+                        type: string
                       result:
                         description: |-
                           result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
@@ -935,6 +964,11 @@ spec:
                       maxItems: 4
                       type: array
                       x-kubernetes-list-type: atomic
+                    replacedRestartAt:
+                      description: |-
+                        replacedRestartAt is the time for which somebody had scheduled a restart of the Argo Rollout. KICK has overwritten that value of
+                        spec.restartAt, so the scheduled restart does not happen.
+                      type: string
                     result:
                       description: |-
                         result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.

@@ -1,0 +1,141 @@
+package argo
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
+)
+
+// The annotations that the controller writes to ReplicaSets.
+const (
+	revisionAnnotation  = "rollout.argoproj.io/revision"
+	reusedAnnotation    = "rollout.argoproj.io/revision-history"
+	scaleDownAnnotation = "scale-down-deadline"
+)
+
+const (
+	// applyTime is how long before the Pod template a deploy may write a source.
+	applyTime = time.Minute
+	// defaultScaleDownDelay is the controller's default for scaleDownDelaySeconds.
+	defaultScaleDownDelay = 30
+)
+
+// Change is a change that may belong to a release.
+type Change struct {
+	At time.Time
+	// Quiet is the quiet period of the policies.
+	Quiet time.Duration
+	// DeployedSince is when the restart began to wait for a deploy tool, if it has waited for nothing else. It is zero otherwise.
+	DeployedSince time.Time
+}
+
+// Release is a release with a change of its own that a restart would deliver to the Pods of an earlier release.
+type Release struct {
+	v1alpha1.ArgoRelease
+	// Standby is true if none of those Pods is stable. They go without a promotion.
+	Standby bool
+	// Failed is true if some are stable, and no release is going to replace them.
+	Failed bool
+}
+
+// ReleaseOf returns the release that a change belongs to. It is nil for none, and once no Pod from before that release is left. The
+// known release is an earlier result, or nil: the cluster forgets when a release began if it deletes or reuses the ReplicaSet.
+func (e *Eviction) ReleaseOf(change Change, known *v1alpha1.ArgoRelease) *Release {
+	if e == nil {
+		return nil
+	}
+	var releases []v1alpha1.ArgoRelease
+	if known != nil {
+		releases = append(releases, *known)
+	}
+	for _, start := range e.starts() {
+		from := instant.Earliest(start.at, change.DeployedSince).Add(-max(applyTime, change.Quiet))
+		releases = append(releases, v1alpha1.ArgoRelease{
+			PodTemplateHash: start.hash, StartedAt: metav1.NewTime(start.at), ChangesFrom: metav1.NewTime(from.Truncate(time.Second)),
+		})
+	}
+	for _, release := range releases {
+		until := release.StartedAt.Add(time.Second + change.Quiet) // The start has whole seconds.
+		belongs := !change.At.Before(release.ChangesFrom.Time) && !change.At.After(until)
+		if old := e.runningBefore(release); belongs && len(old) > 0 {
+			stable := slices.Contains(old, e.Rollout.Status.StableRS)
+			return &Release{ArgoRelease: release, Standby: !stable, Failed: stable && !e.Rollout.promotable()}
+		}
+	}
+	return nil
+}
+
+// runningBefore returns the template hash of each Pod that an earlier release has left.
+func (e *Eviction) runningBefore(release v1alpha1.ArgoRelease) (hashes []string) {
+	for _, pod := range staying(e.Pods) {
+		if hash := pod.Labels[HashLabel]; hash != release.PodTemplateHash && pod.CreationTimestamp.Before(&release.StartedAt) {
+			hashes = append(hashes, hash)
+		}
+	}
+	return hashes
+}
+
+// promotable reports whether a release moves or pauses.
+func (r *Rollout) promotable() bool {
+	return r.Status.CurrentPodHash != r.Status.StableRS && !r.Status.Abort && r.Status.Phase != "Degraded"
+}
+
+// start is when a release of a template began.
+type start struct {
+	hash string
+	at   time.Time
+}
+
+// starts lists the releases that the cluster still shows. A release begins with its ReplicaSet, unless it reuses one.
+func (e *Eviction) starts() (starts []start) {
+	r := e.Rollout
+	for _, set := range r.ReplicaSets {
+		starts = append(starts, start{set.Labels[HashLabel], set.CreationTimestamp.Time})
+	}
+	if current := r.set(r.Status.CurrentPodHash); current != nil && current.Annotations[reusedAnnotation] != "" {
+		for _, at := range e.reuses(current) {
+			starts = append(starts, start{r.Status.CurrentPodHash, at})
+		}
+	}
+	return starts
+}
+
+// reuses returns the times at which the Rollout may have returned to its current ReplicaSet. No field records that time.
+func (e *Eviction) reuses(current *appsv1.ReplicaSet) (times []time.Time) {
+	r := e.Rollout
+	stable := r.set(r.Status.StableRS)
+	if stable == current { // A quick rollback is promoted at once, which puts the former Pods on standby.
+		strategy := cmp.Or(r.Spec.Strategy.Canary, r.Spec.Strategy.BlueGreen, &Strategy{})
+		delay := time.Duration(ptr.Deref(strategy.ScaleDownDelaySeconds, defaultScaleDownDelay)) * time.Second
+		for _, set := range r.Running() {
+			if deadline := second(set.Annotations[scaleDownAnnotation]); !deadline.IsZero() {
+				times = append(times, deadline.Add(-delay))
+			}
+		}
+		return times
+	}
+	if completed := r.condition("Completed"); completed.Status == metav1.ConditionFalse {
+		times = append(times, completed.LastTransitionTime.Time)
+	}
+	own := slices.DeleteFunc(staying(e.Pods), func(pod *corev1.Pod) bool { return pod.Labels[HashLabel] != r.Status.CurrentPodHash })
+	supersedes := stable != nil && revisionOf(current) > revisionOf(stable)+1 // The condition then dates the superseded release.
+	if supersedes && len(own) > 0 {
+		first := slices.MinFunc(own, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+		times = append(times, first.CreationTimestamp.Time)
+	}
+	return times
+}
+
+func revisionOf(set *appsv1.ReplicaSet) int {
+	revision, _ := strconv.Atoi(set.Annotations[revisionAnnotation])
+	return revision
+}

@@ -1,0 +1,43 @@
+package gate
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// argoRelease blocks a Rollout whose newest change belongs to a release. spec.restartAt cannot spare a ReplicaSet, so the restart would
+// run the old code with the settings of that release.
+func argoRelease(input Input) *Block {
+	release := input.ArgoRelease
+	if !input.Stale || release == nil {
+		return nil
+	}
+	source := input.Brings.Newest()[0]
+	block := &Block{Wait: stored.ReleaseInProgress, RecheckAt: input.Now.Add(othersRecheck)}
+	block.Message = fmt.Sprintf("the change of %s %s belongs to the release %s of the Rollout, which began at %s; ",
+		source.Kind, source.Name, release.PodTemplateHash, release.StartedAt.UTC().Format(time.RFC3339))
+	switch {
+	case release.Failed:
+		block.Wait = stored.ReleaseFailed
+		block.Message += fmt.Sprintf("that release has failed or was reverted, so the stable Pods keep the former content; "+
+			"release again, or restore the %s", source.Kind)
+	case release.Standby:
+		block.Message += "the Pods of earlier releases keep the former content until Argo Rollouts scales them down"
+	default:
+		block.Message += "the stable Pods keep the former content until a promotion replaces them"
+	}
+	if len(input.Brings) > 1 {
+		block.Message += "; earlier changes wait too, because a restart delivers all changes at once"
+	}
+	block.Message += "; a later change of any source, or kubectl kick restart, restarts all Pods with the current content"
+	return block
+}
+
+func whyArgoReleaseAllows(input Input) string {
+	if !input.Evicts {
+		return notApplicable
+	}
+	return "the newest change belongs to no release that has yet to replace Pods"
+}

@@ -1,0 +1,48 @@
+package request
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/argo"
+)
+
+// deployWaits are the reasons that show a deploy at work. It may write the Pod template long after a source, as after a migration.
+var deployWaits = []string{
+	v1alpha1.ReasonHelmInProgress, v1alpha1.ReasonSyncInProgress, v1alpha1.ReasonOutOfSync, v1alpha1.ReasonRolloutInProgress,
+}
+
+// argoRelease returns the release of an Argo Rollout that has to deliver the changes, nil for none. A restart delivers all changes or
+// none, so the newest change decides. A manual restart belongs to no release.
+func (d decision) argoRelease() *argo.Release {
+	changes := d.Brings
+	if len(changes) == 0 {
+		changes = d.Open
+	}
+	if len(changes) == 0 || changes.Newest()[0].Kind == v1alpha1.Manual {
+		return nil
+	}
+	quiet, _ := d.facts.Scope.Quiet()
+	change := argo.Change{At: changes.Latest(), Quiet: quiet, DeployedSince: deployedSince(d.before.Waited)}
+	return d.facts.Eviction.ReleaseOf(change, d.before.ArgoRelease)
+}
+
+func deployedSince(waited *v1alpha1.Wait) time.Time {
+	other := func(reason string) bool { return !slices.Contains(deployWaits, reason) }
+	if waited == nil || slices.ContainsFunc(waited.Reasons, other) {
+		return time.Time{}
+	}
+	return waited.Since.Time
+}
+
+// rememberedRelease is the release that a request in a phase has to know after a change of leader, nil for none.
+func (d decision) rememberedRelease(phase v1alpha1.Phase) *v1alpha1.ArgoRelease {
+	if phase.Terminal() {
+		return nil
+	}
+	if release := d.argoRelease(); release != nil {
+		return &release.ArgoRelease
+	}
+	return d.before.ArgoRelease.DeepCopy()
+}
