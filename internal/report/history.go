@@ -28,6 +28,9 @@ func Why(record *v1alpha1.RestartRecord) string {
 		parts = append(parts, fmt.Sprintf("waited %s (%s)", length, strings.Join(waited.Reasons, ", ")))
 	}
 	parts = append(parts, passages(record)...)
+	if record.ReplacedRestartAt != "" {
+		parts = append(parts, "this replaces the restart that spec.restartAt had scheduled for "+record.ReplacedRestartAt)
+	}
 	if len(record.AlsoAsked) > 0 {
 		parts = append(parts, "also asked for by "+strings.Join(alsoAskedBy(record), ", "))
 	}
@@ -91,6 +94,9 @@ func LogValues(record *v1alpha1.RestartRecord) []any {
 	}
 	if passed := passages(record); len(passed) > 0 {
 		values = append(values, "exceptions", passed)
+	}
+	if record.ReplacedRestartAt != "" {
+		values = append(values, "replacedRestartAt", record.ReplacedRestartAt)
 	}
 	if waited := record.Waited; waited != nil {
 		values = append(values, "waitedSince", waited.Since.UTC().Format(time.RFC3339), "waitedFor", waited.Reasons)

@@ -55,6 +55,38 @@ func TestArgoRestartsByHand(t *testing.T) {
 	s.Expect(s.request(web)).To(HaveField("Status.History", HaveLen(1)))
 }
 
+func TestArgoRestartAtIsWrittenAgainAfterALateRemoval(t *testing.T) {
+	s := begin(t)
+	r := argo.Like(held(s.deployment("web", "db")), 2)
+	s.create(r)
+	old := s.started(r, 2)
+	s.status(r, "phase", "Healthy")
+	s.adopt(s.policy())
+	s.rewrite("db")
+	// KICK records the progress once the removal of a Deployment's annotation would count as a rollback.
+	s.Eventually(func() (any, error) { return s.request(web) }).Should(HaveField("Status.Progress", Not(BeNil())))
+	s.patch(r, `{"spec":{"restartAt":null}}`)
+	s.succeedsAsPodsStart(web, r)
+	s.replaced(r, old)
+	s.Expect(s.writes()).To(ConsistOf(restartWeb, restartWeb))
+}
+
+func TestArgoRestartAtForTomorrowIsNamedWhenOverwritten(t *testing.T) {
+	s := begin(t)
+	tomorrow := time.Now().Add(24 * time.Hour).UTC().Format(time.RFC3339)
+	r := argo.Like(s.deployment("web", "db"), 2)
+	argo.Spec(r)["restartAt"] = tomorrow
+	old := s.running(r)
+	s.adopt(s.policy())
+	s.rewrite("db")
+	s.reaches(web, v1alpha1.PhaseSucceeded, "")
+	s.replaced(r, old)
+	s.Expect(s.request(web)).To(HaveField("Status.History", ConsistOf(HaveField("ReplacedRestartAt", tomorrow))))
+	s.Eventually(func() (string, error) {
+		return bed.Kubectl(t.Context(), "get", "events", "--namespace", s.namespace, "--field-selector", "involvedObject.kind=Rollout")
+	}).Should(ContainSubstring("scheduled for " + tomorrow))
+}
+
 func TestArgoIsKnownToThePlugin(t *testing.T) {
 	s := begin(t)
 	r := argo.Like(s.deployment("web", "db"), 1)

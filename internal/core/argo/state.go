@@ -42,8 +42,8 @@ func (r *Rollout) State() rollout.State {
 // Pods are available.
 func (r *Rollout) StateWith(pods []corev1.Pod, now time.Time) rollout.State {
 	state, bound := r.State(), second(r.Spec.RestartAt)
-	if bound.After(now.Add(imminent)) {
-		bound = time.Time{} // Somebody has scheduled a restart. It brings nothing yet.
+	if Scheduled(r.Spec.RestartAt, now) {
+		bound = time.Time{} // That restart delivers nothing yet.
 	}
 	var old []string
 	state.EvictsBefore, state.Progress = bound, rollout.Progress{}
@@ -81,6 +81,11 @@ func (r *Rollout) Revision(state rollout.State) *rollout.Revision {
 		revision.Name = "restartAt=" + r.Stamp()
 	}
 	return revision
+}
+
+// Scheduled reports whether a value of restartAt asks for a restart in the future.
+func Scheduled(restartAt string, now time.Time) bool {
+	return second(restartAt).After(now.Add(imminent))
 }
 
 // NextStamp is the value of restartAt that replaces every Pod from before a change. The controller spares the Pods of that very second,

@@ -89,7 +89,7 @@ func stuck(s *subject) Assessment {
 func stampGone(s *subject) Assessment {
 	late := !s.now.Before(s.Restart.StartedAt.Add(quickRollout))
 	midway := s.Stage == stored.RollingOut || s.Stage == stored.PausedMidway
-	byPerson := s.Stamp == Removed && late && midway
+	byPerson := s.Stamp == Removed && late && midway && !s.Rollout.Evicts // Removing restartAt brings no old Pod back.
 	if byPerson && len(s.Open) == 0 {
 		return takenBack(s)
 	}

@@ -37,6 +37,8 @@ type Move struct {
 	Wish *v1alpha1.ManualRestart
 	// Passages are the exceptions by which the stamp passes the gate.
 	Passages Passages
+	// Overwrites is the scheduled restartAt of an Argo Rollout that the stamp replaces, empty for none.
+	Overwrites string
 	// Proceed is a person's word on the current restart, nil for none.
 	Proceed *v1alpha1.CanaryPassage
 	Now     time.Time
@@ -59,6 +61,9 @@ func (m Move) Enter(after *v1alpha1.KickRequestStatus) {
 			at = current.Draft.StartedAt.Time
 		}
 		current.Draft = m.describe(after, at)
+		current.Draft.ReplacedRestartAt = m.Overwrites
+	} else if m.Overwrites != "" && len(after.History) > 0 {
+		after.History[0].ReplacedRestartAt = m.Overwrites
 	}
 	noteWait(after, after, m.Now)
 	if stored.StageOf(after).Ended() || followsLast(after) {

@@ -15,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // evicting makes the workload a Rollout with this restartAt, and with a ready Pod from each of the seconds.
@@ -67,6 +68,37 @@ func TestAScheduledRestartProvesNothing(t *testing.T) {
 	w.evicting("2026-08-06T18:00:00Z", 1, 1)
 	if step := w.decide(); step.Stamp != "2026-08-06T12:01:01Z" || !strings.Contains(w.status.Ready().Message, "scheduled for") {
 		t.Errorf("got the stamp %q with %q", step.Stamp, w.status.Ready().Message)
+	}
+}
+
+func TestTheHistoryNamesAScheduledRestartThatWasOverwritten(t *testing.T) {
+	const first, midway = "2026-08-06T18:00:00Z", "2026-08-07T18:00:00Z"
+	w := newWorld(t)
+	for _, scheduled := range []string{first, midway} {
+		w.evicting(scheduled, 1, 1)
+		w.evicting(w.decide().Stamp, 1, 1)
+		if w.decide(); len(w.status.History) != 1 || w.status.History[0].ReplacedRestartAt != scheduled {
+			t.Errorf("got %+v, want one restart in place of %s", w.status.History, scheduled)
+		}
+		w.pass(50)
+	}
+}
+
+func TestARemovedRestartAtIsNoRollback(t *testing.T) {
+	for _, after := range []float64{5, 50} {
+		w := newWorld(t)
+		w.facts.Writes = []rollout.Write{{Manager: "rollouts-controller", At: at(62)}}
+		w.evicting("", 1, 1)
+		w.evicting(w.decide().Stamp, 62, 1)
+		w.decide()
+		w.pass(after)
+		w.evicting("", 62, 1)
+		if w.decide(); w.reason() != v1alpha1.ReasonStamping || strings.Contains(w.status.Ready().Message, "rollouts-controller") {
+			t.Errorf("after %v seconds: got %+v", after, w.status.Ready())
+		}
+		if w.pass(10); w.decide().Stamp == "" {
+			t.Errorf("after %v seconds: restartAt is not written again", after)
+		}
 	}
 }
 

@@ -43,13 +43,14 @@ func removal(facts *assess.Facts) string {
 // whyGone names the likely remover of the stamp, with the cause and the remedy as far as the manifest shows them.
 func whyGone(facts *assess.Facts, stamp string) string {
 	remedy := cmp.Or(facts.Hazard.String(), anyToolsRemedy)
-	if facts.Rollout.Evicts {
-		remedy = restartAtRemedy
+	writer := remover(facts.Writes, stamp)
+	if facts.Rollout.Evicts { // Its controller writes the Rollout after the remover, so the last writer proves nothing.
+		writer, remedy = "the API server does not record who removed it", restartAtRemedy
 	}
 	if facts.Owner != "" {
 		remedy = fmt.Sprintf(ownersRemedy, facts.Owner)
 	}
-	return remover(facts.Writes, stamp) + "; " + remedy
+	return writer + "; " + remedy
 }
 
 // awaited describes the progress of a rollout and its known obstacles.

@@ -261,7 +261,7 @@ func (d decision) move(stamps bool) history.Move {
 		}
 	}
 	if stamps {
-		move.Passages = restartOf(d).passages()
+		move.Passages, move.Overwrites = restartOf(d).passages(), restartOf(d).scheduled()
 	}
 	return move
 }

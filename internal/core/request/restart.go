@@ -18,7 +18,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // readPause is the longest pause while a restart waits for a source to be read.
@@ -136,11 +135,19 @@ func (r restart) place() string {
 	switch {
 	case !r.Rollout.Evicts:
 		return "the Pod template"
-	case stored.TimeOf(r.facts.Stamp).After(r.now):
-		return "spec.restartAt, in place of the restart that was scheduled for " + r.facts.Stamp
+	case r.scheduled() != "":
+		return "spec.restartAt, in place of the restart that was scheduled for " + r.scheduled()
 	default:
 		return "spec.restartAt"
 	}
+}
+
+// scheduled returns the future restartAt of an Argo Rollout that the restart overwrites, empty for none.
+func (r restart) scheduled() string {
+	if r.Rollout.Evicts && argo.Scheduled(r.facts.Stamp, r.now) {
+		return r.facts.Stamp
+	}
+	return ""
 }
 
 // retry writes the decided stamp again, so that a repeated step cannot make two revisions. It pauses after a refusal.
