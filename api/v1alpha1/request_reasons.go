@@ -68,8 +68,18 @@ const (
 	// Ends: When the versions have held for ten minutes, or another source changes.
 	// Do: Mend the class, or stop [following it](secrets-store-csi.md). `kubectl kick restart` still works.
 	ReasonVersionsKeepChanging = "VersionsKeepChanging"
+	// ReasonRestartLoop (WaitingForGate): a source changed right after each of at least three restarts, and never while KICK waited.
+	// The Pods probably write it when they start.
+	// Ends: With a later change of that source or of another one, or with a manual restart.
+	// Do: Stop the writer that the message names, or give the source the label `kick.dev/ignore: "true"`.
+	ReasonRestartLoop = "RestartLoop"
+	// ReasonPodsDisagree (WaitingForGate): a [synced Secret](secrets-store-csi.md#synced-secrets) keeps alternating between contents,
+	// because the Pods that mount its class have different files.
+	// Ends: When one content has stayed for six minutes. A change of another source or a manual restart still restarts the workload.
+	// Do: Restart the workloads with the oldest Pods of the class, or enable the driver's rotation.
+	ReasonPodsDisagree = "PodsDisagree"
 	// ReasonMinInterval (WaitingForGate): the workload was restarted a short while ago.
-	// Ends: By itself, after `restart.minInterval`. While sources keep changing, the interval doubles up to an hour.
+	// Ends: By itself, after `restart.minInterval`. While a source changes more often than that, the interval grows up to tenfold.
 	// Do: Nothing. If the interval grows, stop the writers that the message names. `kubectl kick restart` does not wait.
 	ReasonMinInterval = "MinInterval"
 	// ReasonEvictionBlocked (WaitingForGate): the controller of an Argo Rollout could not evict the Pods. Unready Pods use up

@@ -61,11 +61,16 @@ type Rollout struct {
 	// +optional
 	CoversThrough *metav1.MicroTime `json:"coversThrough,omitempty"`
 
-	// streak counts the restarts in a row that came because sources changed again before the minimum interval had
-	// passed. Each of them doubles the interval.
+	// streak counts the restarts in a row, up to four, for sources that kept changing more often than the minimum interval. Each of them
+	// doubles the interval for such sources.
 	//
 	// +optional
 	Streak int32 `json:"streak,omitempty"`
+
+	// streakWriters names the sources that kept changing before this restart, and the field managers that write them.
+	//
+	// +optional
+	StreakWriters string `json:"streakWriters,omitempty"`
 
 	// attempts counts how often the stamp was issued again because somebody removed it.
 	//

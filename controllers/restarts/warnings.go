@@ -15,6 +15,9 @@ func (p *pass) warn(old, stored *v1alpha1.KickRequest, step request.Step) {
 	if at := stored.Status.CertificateWarnedAt(); at != nil && !at.Equal(old.Status.CertificateWarnedAt()) {
 		p.Events.CertificateEndsFirst(target, stored)
 	}
+	if current := stored.Status.CurrentRollout; step.Stamp != "" && current.StreakWriters != "" {
+		p.Events.SourceFlapping(target, stored, current.StreakWriters)
+	}
 	if step.Caveat != "" {
 		p.Events.ImmutableRecreated(target, stored, step.Caveat)
 	}

@@ -77,8 +77,8 @@ func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickReq
 		e.Recorder.Eventf(workload, request, severity, EventKickFailed, actionRestart, "%s", note(reason, message))
 	case phase == v1alpha1.PhaseNoLongerRequired:
 		e.Recorder.Eventf(request, workload, severity, EventKickNotNeeded, actionEvaluate, "%s", note(reason, message))
-	case reason == v1alpha1.ReasonMinInterval && flapping(request):
-		e.Recorder.Eventf(request, workload, severity, EventSourceFlapping, actionEvaluate, "%s", note(message))
+	case reason == v1alpha1.ReasonRestartLoop, reason == v1alpha1.ReasonPodsDisagree:
+		e.Recorder.Eventf(workload, request, severity, EventKickBlocked, actionEvaluate, "%s", note(reason, message))
 	case stalled:
 		e.Recorder.Eventf(request, workload, severity, EventKickBlocked, actionEvaluate, "%s", note(reason, message))
 	default:
@@ -102,9 +102,10 @@ func (e *Events) PolicyMoved(policy runtime.Object, reason, message string, stal
 	e.Recorder.Eventf(policy, nil, severityOf(stalled), eventPolicy, actionEvaluate, "%s", note(reason, message))
 }
 
-// flapping reports whether the sources of a request changed again and again before its minimum interval had passed.
-func flapping(request *v1alpha1.KickRequest) bool {
-	return request.Status.CurrentRollout != nil && request.Status.CurrentRollout.Streak > 0
+// SourceFlapping says that the minimum interval has grown, and who writes the sources that keep changing.
+func (e *Events) SourceFlapping(workload runtime.Object, request *v1alpha1.KickRequest, writers string) {
+	e.Recorder.Eventf(workload, request, corev1.EventTypeWarning, EventSourceFlapping, actionEvaluate,
+		"%s", note("sources change more often than the minimum interval, so KICK waits longer between restarts; they are written by "+writers))
 }
 
 // sourceList names sources by kind and name.

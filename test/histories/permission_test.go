@@ -53,11 +53,11 @@ func (c *cluster) missesSource(w *workload) bool {
 	})
 }
 
-// restedAt is the latest end of the minimum interval. The interval doubles at most once for each restart, up to an hour. It may
+// restedAt is the latest end of the minimum interval. The interval doubles at most once for each restart, up to tenfold. It may
 // count from any change of the spec, because a rollout can begin long after its stamp.
 func (w *workload) restedAt(r rules) time.Time {
 	interval := r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
-	return w.respecifiedAt.Add(min(interval<<min(w.kicks.count, 8), time.Hour))
+	return w.respecifiedAt.Add(min(interval<<min(w.kicks.count, 8), 10*interval, time.Hour))
 }
 
 // openSince returns when the windows that are open now last opened. It looks no further back than the given time.

@@ -218,5 +218,43 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		rewrite(ctx, synced, "B")
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
 		restarted(ctx, 1, w)
+
+		By("warning for as long as it alternates, also about a Pod from a later time of B")
+		nextSecond()
+		scaled := len(podsOf(ctx, w)) + 1
+		change(ctx, w, func(d *appsv1.Deployment) { d.Spec.Replicas = new(int32(scaled)) })
+		rolledOut(ctx, w)
+		for _, content := range "ABABAB" {
+			nextSecond()
+			rewrite(ctx, synced, string(content))
+			says(ctx, w, v1alpha1.PhaseWaitingForGate, "keeps alternating")
+		}
+		barrier(ctx, namespace)
+		blocked(ctx, v1alpha1.ReasonPodsDisagree, w)
+		Expect(warningsOn(ctx, w, "KickBlocked")).To(ContainElement(HavePrefix(v1alpha1.ReasonPodsDisagree)))
+		restarted(ctx, 1, w)
+	}, NodeTimeout(patience*3))
+
+	It("restarts once for a rotation although another Pod writes the synced Secret back", func(ctx SpecContext) {
+		synced, w := secret(namespace, "db", "A"), deployment(namespace, "both", vaultVolume("secrets"), envFromSecret("db"))
+		synced.Labels["secrets-store.csi.k8s.io/managed"] = "true"
+		policy := followingCSI(namespace)
+		policy.Spec.Suspend = true // KICK sees each write, as during a quiet period.
+		create(ctx, synced)
+		nextSecond()
+		mounting(ctx, "1", w)
+		create(ctx, policy)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		nextSecond()
+		rewrite(ctx, synced, "B")
+		blocked(ctx, v1alpha1.ReasonPolicySuspended, w)
+		rotate(ctx, "2", w)
+		rewrite(ctx, synced, "A")
+		Eventually(func() string { return explanationOf(ctx, w) }).WithContext(ctx).Should(ContainSubstring("has its former content again"))
+		change(ctx, policy, func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
+		blocked(ctx, v1alpha1.ReasonQuietPeriod, w)
+		rewrite(ctx, synced, "B")
+		succeededTimes(ctx, 1, w)
+		restarted(ctx, 1, w)
 	}, NodeTimeout(patience*3))
 })

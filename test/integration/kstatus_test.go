@@ -42,6 +42,8 @@ var requestStates = map[state]status.Status{
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanaryFailed}:     status.FailedStatus,
 
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonVersionsKeepChanging}: status.FailedStatus,
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonRestartLoop}:          status.FailedStatus,
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPodsDisagree}:         status.FailedStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime}:             status.FailedStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked}:      status.FailedStatus,
 	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly}:       status.CurrentStatus,

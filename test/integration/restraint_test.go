@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/testbed"
 )
 
 // policyWith is a policy that manages everything, changed.
@@ -56,6 +57,19 @@ func eventsOn(ctx context.Context, namespace, reason string) []string {
 		}
 		if event.Reason == reason {
 			notes = append(notes, slices.Repeat([]string{event.Note}, times)...)
+		}
+	}
+	return notes
+}
+
+// warningsOn returns the notes of the Warning events of a workload that have a reason.
+func warningsOn(ctx context.Context, w client.Object, reason string) (notes []string) {
+	GinkgoHelper()
+	var list eventsv1.EventList
+	Expect(k8s.List(ctx, &list, client.InNamespace(w.GetNamespace()))).To(Succeed())
+	for _, event := range list.Items {
+		if event.Reason == reason && event.Type == "Warning" && event.Regarding.UID == w.GetUID() {
+			notes = append(notes, event.Note)
 		}
 	}
 	return notes
@@ -186,12 +200,13 @@ var _ = Describe("A source that is fought over", func() {
 		}
 		DeferCleanup(func() { stop(); writers.Wait() })
 		Eventually(func(g Gomega) {
-			g.Expect(eventsOn(ctx, namespace, "SourceFlapping")).To(ContainElement(
-				And(ContainSubstring("Secret db"), Or(ContainSubstring("left"), ContainSubstring("right")))))
+			g.Expect(warningsOn(ctx, w, "SourceFlapping")).To(ContainElement(MatchRegexp(`(left|right) \(Secret db\)`)))
 			found, err := requestOf(ctx, w)
 			g.Expect(err).NotTo(HaveOccurred())
 			g.Expect(found.Status.CurrentRollout.Streak).To(BeNumerically(">=", 3))
 		}).WithContext(ctx).Should(Succeed())
+		diagnosis, _, _ := kick(ctx, "doctor")
+		Expect(diagnosis).To(MatchRegexp(`deployment/web in namespace %s: the minimum interval has grown.*(left|right)`, namespace))
 		stop()
 		writers.Wait()
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
@@ -211,19 +226,43 @@ var _ = Describe("A source that is fought over", func() {
 		for i := 1; i < len(starts); i++ {
 			pauses = append(pauses, starts[i].Sub(starts[i-1]))
 		}
-		// Not each restart is one more in the row: a rollout that takes longer than the interval leaves its sources the time to rest.
-		slices.Sort(pauses)
-		found, err := requestOf(ctx, w)
-		Expect(err).NotTo(HaveOccurred())
-		row := int(found.Status.CurrentRollout.Streak)
-		Expect(len(pauses)).To(BeNumerically(">=", row))
-		least := 2 * time.Second
-		for _, pause := range pauses[len(pauses)-row:] {
-			Expect(pause).To(BeNumerically(">=", least), "restarts at %v, %d in a row", starts, row)
-			least *= 2
-		}
-		Expect(pauses[0]).To(BeNumerically(">=", 2*time.Second))
+		Expect(slices.Min(pauses)).To(BeNumerically(">=", 2*time.Second), "restarts at %v", starts)
+		Expect(slices.Max(pauses)).To(BeNumerically(">=", 8*time.Second), "restarts at %v", starts)
+
+		By("forgetting the fight at the next change after a pause")
+		time.Sleep(3 * time.Second)
+		restarts := len(existingRequest(ctx, w).Status.History)
+		rewrite(ctx, source, "renewed")
+		succeededTimes(ctx, restarts+1, w)
+		Expect(existingRequest(ctx, w).Status.CurrentRollout.Streak).To(BeZero())
 	}, NodeTimeout(patience*3))
+})
+
+var _ = Describe("A workload that writes its own source", func() {
+	It("stops restarting, until another source changes", longStory, func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source, settings := secret(namespace, "db", "0"), configMap(namespace, "settings", "0")
+		w := deployment(namespace, "web", envFromSecret("db"), envFromConfigMap("settings"), podLabel(testbed.LabelStartDelay, "3s"))
+		create(ctx, source, settings, w)
+		rolledOut(ctx, w)
+		create(ctx, policyWith(namespace, func(s *v1alpha1.KickPolicySpec) {
+			s.Restart.MinInterval = &v1alpha1.Duration{Duration: 6 * time.Second}
+		}))
+		barrier(ctx, namespace)
+		started := map[string]bool{}
+		Eventually(func() []string {
+			for _, pod := range podsOf(ctx, w) {
+				if !started[pod.Name] && time.Since(pod.CreationTimestamp.Time) > 2*time.Second {
+					started[pod.Name] = true
+					rewrite(ctx, source, pod.Name)
+				}
+			}
+			return warningsOn(ctx, w, "KickBlocked")
+		}).WithContext(ctx).WithTimeout(patience * 3).Should(ContainElement(HavePrefix(v1alpha1.ReasonRestartLoop)))
+		restarts := len(blocked(ctx, v1alpha1.ReasonRestartLoop, w).Status.History)
+		rewrite(ctx, settings, "1")
+		succeededTimes(ctx, restarts+1, w)
+	}, NodeTimeout(patience*5))
 })
 
 var _ = Describe("A person who asks for a restart", func() {

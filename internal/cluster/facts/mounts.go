@@ -76,9 +76,9 @@ func mounting(w *workload.Workload, pods []corev1.Pod, request *v1alpha1.KickReq
 	return csi.Workload{Pods: pods, Request: request, Stamp: w.Stamp(), Replaced: state.Complete && !state.Partial && !state.OnDelete}
 }
 
-// observeSynced notes the synced Secrets that have gone back to older content.
+// observeSynced notes the synced Secrets that have earlier content again.
 func (g *Gathering) observeSynced(ctx context.Context) error {
-	g.Facts.Regressed = nil
+	g.Facts.Reverts = map[deps.Source]observation.Revert{}
 	for name, spans := range g.Facts.Returned {
 		if len(spans) == 0 {
 			continue
@@ -89,11 +89,12 @@ func (g *Gathering) observeSynced(ctx context.Context) error {
 			return err
 		}
 		record := g.Scopes.Records.Get(key)
-		if metadata != nil && observation.Synced(metadata.Labels) && record != nil && record.Regressed() {
-			if g.Facts.Regressed == nil {
-				g.Facts.Regressed = map[deps.Source]bool{}
-			}
-			g.Facts.Regressed[name] = true
+		if metadata == nil || !observation.Synced(metadata.Labels) || record == nil {
+			continue
+		}
+		if revert, reverted := record.Revert(); reverted {
+			revert.At = g.Facts.Changes[name] // Keys that the workload does not read prolong no wait.
+			g.Facts.Reverts[name] = revert
 		}
 	}
 	return nil

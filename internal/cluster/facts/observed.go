@@ -59,6 +59,8 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 	reading, keys := readingOf(g.Facts.Scope, reference, metadata, record)
 	reading.addTo(observed)
 	observed.Keys[name], observed.Writers[name], observed.Renewals[name] = keys, source.Writers(metadata), record.Renewals(reference)
+	reference.Whole = keys == nil
+	observed.LastChanges[name] = record.LastChanges(reference)
 	if g.Sighting.follows(record.ResourceVersion, g.Workload) {
 		g.Facts.Preceding[name] = reading.ChangedAt
 	}
@@ -87,7 +89,7 @@ func missingKey(key string, of deps.Source) string {
 func newObserved() assess.Observed {
 	return assess.Observed{
 		Changes: freshness.Changes{}, FirstSights: freshness.Changes{}, Debuts: map[deps.Source]*observation.Debut{},
-		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{},
+		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{}, LastChanges: map[deps.Source][]time.Time{},
 		Returned: map[deps.Source][]observation.Span{}, Renewals: map[deps.Source][]observation.Certificate{},
 	}
 }

@@ -31,8 +31,8 @@ type Facts struct {
 	Observed
 	// Mounts are the results for the classes of the Secrets Store CSI driver. Changes and the Pods' fetches include their rotations.
 	Mounts []csi.Finding
-	// Regressed holds the Secrets of that driver that have gone back to older content.
-	Regressed map[deps.Source]bool
+	// Reverts holds the Secrets of that driver that have earlier content again.
+	Reverts map[deps.Source]observation.Revert
 	// Manual is the restart that a person asked for, nil for none.
 	Manual *v1alpha1.ManualRestart
 	// Proceed is a person's word on the workload as a canary, nil for none. Target then names the workload, such as deployment/web.
@@ -114,6 +114,8 @@ type Observed struct {
 	Reborn []deps.Source
 	// Returned holds the earlier times in which each source had its present content.
 	Returned map[deps.Source][]observation.Span
+	// LastChanges are the times of the last few changes of each source, newest first.
+	LastChanges map[deps.Source][]time.Time
 	// FirstSights are the changes that KICK has not seen happen. They are only the timestamps of content that it found.
 	FirstSights freshness.Changes
 	// Renewals are the certificates that each source has held.

@@ -206,28 +206,3 @@ func TestThePartOfAPeerInARotation(t *testing.T) {
 		}
 	}
 }
-
-func TestVersionsAreRestlessAfterTwoRestartsInVain(t *testing.T) {
-	restart := func(changed int, result string) v1alpha1.RestartRecord {
-		return v1alpha1.RestartRecord{Sources: cause(changed), Result: result, EndedAt: new(metav1.NewMicroTime(at(changed + 30)))}
-	}
-	const well = v1alpha1.ReasonSucceeded
-	delayed := restart(2000, well)
-	delayed.Waited = &v1alpha1.Wait{Since: metav1.NewMicroTime(at(150))}
-	for name, tc := range map[string]struct {
-		history []v1alpha1.RestartRecord
-		opened  int
-		want    bool
-	}{
-		"at every poll":          {[]v1alpha1.RestartRecord{restart(150, well), restart(0, well)}, 300, true},
-		"also through a wait":    {[]v1alpha1.RestartRecord{delayed, restart(0, well)}, 2100, true},
-		"one restart":            {[]v1alpha1.RestartRecord{restart(150, well)}, 300, false},
-		"a late third rotation":  {[]v1alpha1.RestartRecord{restart(150, well), restart(0, well)}, 900, false},
-		"a late second rotation": {[]v1alpha1.RestartRecord{restart(2000, well), restart(0, well)}, 2100, false},
-		"a cure":                 {[]v1alpha1.RestartRecord{restart(150, v1alpha1.ReasonRolloutFailed), restart(0, well)}, 300, false},
-	} {
-		if got := csi.Restless(vault, tc.history, at(tc.opened)); got != tc.want {
-			t.Errorf("%s: got %t", name, got)
-		}
-	}
-}

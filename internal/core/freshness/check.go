@@ -139,13 +139,17 @@ func (e *Evidence) revisionRecreated() bool {
 }
 
 // returned lists the earlier periods in which a source had its current content. A period includes the whole second of its start if the
-// Pods of that second are known to have had the content: by KICK's restart, by their revision, or by the end of a request.
+// Pods of that second are known to have had the content: by KICK's restart, by their revision, or by the end of a request. The period of
+// the last change on record reaches back to all older Pods, so content can return any number of times although the ledger forgets.
 func (e *Evidence) returned(source deps.Source) []observation.Span {
 	spans := slices.Clone(e.Returned[source])
 	for i, span := range spans {
 		inTemplate := e.Stamped.covers(source, span.Since) || e.revisedAfter(source, span.Since)
+		stampedLast := span.Since.Equal(e.Stamped.Changes[source]) && e.allOfRevision()
+		confirmedLast := span.Since.Equal(e.Confirmed.Changes[source]) && !e.Rollout.Partial
+		trusted := !span.Since.After(e.TrustedUntil) && span.Until.After(e.TrustedUntil)
 		switch {
-		case !span.Since.After(e.TrustedUntil) && span.Until.After(e.TrustedUntil): // The Pods are assumed to have this content.
+		case trusted, stampedLast, confirmedLast:
 			spans[i].Since = time.Time{}
 		case inTemplate && e.allOfRevision(), e.Confirmed.covers(source, span.Since) && !e.Rollout.Partial:
 			spans[i].Since = span.Since.Truncate(time.Second)

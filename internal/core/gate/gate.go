@@ -14,6 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
 	"github.com/kick-dev/kick/internal/core/helm"
+	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
@@ -33,13 +34,15 @@ type Input struct {
 	ClusterOverride bool
 	// Last is the restart before this one.
 	Last Restart
-	// Writers names the field managers that write the changed sources.
-	Writers string
+	// Writers names the field managers of each source.
+	Writers map[deps.Source]string
 	// Brings are the changes that the restart would bring, and History the restarts before it, newest first.
 	Brings  freshness.Changes
 	History []v1alpha1.RestartRecord
-	// Regressed holds the Secrets of the Secrets Store CSI driver that have gone back to older content.
-	Regressed map[deps.Source]bool
+	// Urgent is true if Pods fail, since the restart may fix them.
+	Urgent bool
+	// Reverts holds the Secrets of the Secrets Store CSI driver whose content is unlikely to last.
+	Reverts map[deps.Source]observation.Revert
 
 	// Stale is true once Pods are known to be stale. Some checks apply only then.
 	Stale bool

@@ -9,6 +9,8 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
@@ -35,7 +37,7 @@ func TestRestraint(t *testing.T) {
 		last.Streak = streak
 		return last
 	}
-	changed := noon.Add(-time.Second)
+	changed, db := noon.Add(-time.Second), deps.Source{Kind: v1alpha1.Secret, Name: "db"}
 	for name, tc := range map[string]struct {
 		policy policy.Policy
 		input  gate.Input
@@ -53,12 +55,18 @@ func TestRestraint(t *testing.T) {
 			reason: v1alpha1.ReasonMinInterval, until: 20 * time.Second, says: "30s later",
 		},
 		"the interval doubles while sources flap": {
-			policy: spaced(), input: gate.Input{Latest: changed, Last: flapping(10, 2), Writers: "cronjob (Secret db)"},
-			reason: v1alpha1.ReasonMinInterval, until: 110 * time.Second, says: "written by cronjob (Secret db)",
+			policy: spaced(), input: gate.Input{
+				Latest: changed, Last: flapping(100, 2), Brings: freshness.Changes{db: changed}, Writers: map[deps.Source]string{db: "cronjob"},
+			},
+			reason: v1alpha1.ReasonMinInterval, until: 20 * time.Second, says: "written by cronjob (Secret db)",
 		},
-		"and ends at an hour": {
-			policy: spaced(), input: gate.Input{Latest: changed, Last: flapping(0, 40)},
-			reason: v1alpha1.ReasonMinInterval, until: time.Hour,
+		"and ends at five minutes": {
+			policy: spaced(), input: gate.Input{Latest: changed, Last: flapping(290, 4000)},
+			reason: v1alpha1.ReasonMinInterval, until: 10 * time.Second, says: "5m0s later",
+		},
+		"KICK looks again when the sources have paused": {
+			policy: spaced(), input: gate.Input{Latest: changed, Last: flapping(10, 3)},
+			reason: v1alpha1.ReasonMinInterval, until: 29 * time.Second,
 		},
 		"a source is missing": {
 			policy: spaced(), input: gate.Input{Stale: true, Missing: []string{"the key password of the Secret db"}},
@@ -104,28 +112,6 @@ func TestRestraint(t *testing.T) {
 			}
 			if !strings.Contains(block.Message, tc.says) {
 				t.Errorf("message %q does not say %q", block.Message, tc.says)
-			}
-		})
-	}
-}
-
-func TestNextStreak(t *testing.T) {
-	last := gate.Restart{At: noon, Streak: 3} // the interval is four minutes
-	for name, tc := range map[string]struct {
-		last gate.Restart
-		at   time.Duration
-		want int32
-	}{
-		"no restart before":                          {gate.Restart{}, time.Second, 0},
-		"a change within the interval":               {last, 4*time.Minute - 1, 4},
-		"a change after it":                          {last, 4 * time.Minute, 3},
-		"a change after an hour of rest":             {last, time.Hour, 0},
-		"a change within the longest interval":       {gate.Restart{At: noon, Streak: 7}, time.Minute, 7},
-		"the change that came with the last restart": {last, -time.Second, 4},
-	} {
-		t.Run(name, func(t *testing.T) {
-			if got := tc.last.NextStreak(30*time.Second, noon.Add(tc.at)); got != tc.want {
-				t.Errorf("streak %d, want %d", got, tc.want)
 			}
 		})
 	}

@@ -1,54 +1,37 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
-
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // Restart is a restart that was made.
 type Restart struct {
 	// At is when it was stamped, zero for none.
 	At time.Time
-	// Streak counts the consecutive restarts, including this one, whose sources changed before the interval had passed.
+	// Streak is how often the interval after the restart is doubled.
 	Streak int32
 }
 
-// longestInterval caps the growth of the minimum interval. The interval resets once the sources have not changed for this long.
-const longestInterval = time.Hour
+const (
+	// MaxStreak is the streak at which the interval has reached maxGrowth.
+	MaxStreak = 4
+	// The interval grows to at most maxGrowth times its first value, and not beyond longestInterval.
+	maxGrowth, longestInterval = 10, time.Hour
+)
 
 // interval is the time that has to pass after the restart.
 func (r Restart) interval(shortest time.Duration) time.Duration {
-	backoff := wait.Backoff{Duration: shortest, Factor: 2, Steps: int(r.Streak), Cap: max(shortest, longestInterval)}
-	for backoff.Steps > 0 {
-		backoff.Step()
+	if shortest >= longestInterval {
+		return shortest
 	}
-	return backoff.Duration
-}
-
-// NextStreak returns the streak of the next restart, whose first change came at changedAt. Each change that comes before the
-// interval has passed makes the next interval longer.
-func (r Restart) NextStreak(shortest time.Duration, changedAt time.Time) int32 {
-	switch {
-	case r.At.IsZero() || !changedAt.Before(r.At.Add(longestInterval)):
-		return 0
-	case changedAt.Before(r.At.Add(r.interval(shortest))) && r.interval(shortest) < longestInterval:
-		return r.Streak + 1
-	default:
-		return r.Streak
-	}
-}
-
-// FollowedAt returns a later restart that does not lengthen the streak.
-func (r Restart) FollowedAt(at time.Time) Restart {
-	if !r.At.IsZero() && !at.Before(r.At.Add(longestInterval)) {
-		return Restart{At: at}
-	}
-	return Restart{At: at, Streak: r.Streak}
+	return min(shortest<<min(max(r.Streak, 0), MaxStreak), maxGrowth*shortest, longestInterval)
 }
 
 // minInterval keeps apart the restarts of one workload, so that a fight over a source does not become an outage. A
@@ -65,11 +48,21 @@ func minInterval(input Input) *Block {
 	}
 	block := timed(stored.MinInterval, until,
 		fmt.Sprintf("restarted at %s; the next restart may follow %s later", input.Last.At.UTC().Format(time.RFC3339), interval))
-	if input.Last.Streak > 0 {
-		block.Message += fmt.Sprintf(", since the sources keep changing (%d times in a row too soon); they are written by %s",
-			input.Last.Streak, input.Writers)
+	if interval > shortest {
+		block.Message += fmt.Sprintf(", or once the sources have not changed for %s; they are written by %s",
+			shortest, Writers(input.Writers, input.Brings.Newest()))
+		block.RecheckAt = instant.Earliest(until, input.Latest.Add(shortest))
 	}
 	return block
+}
+
+// Writers says who writes some sources, given the field managers of each.
+func Writers(managers map[deps.Source]string, sources []deps.Source) string {
+	var writers []string
+	for _, source := range sources {
+		writers = append(writers, fmt.Sprintf("%s (%s %s)", cmp.Or(managers[source], "an unknown writer"), source.Kind, source.Name))
+	}
+	return words.Some(writers)
 }
 
 // quiet waits for a pause in the changes, so that related changes cause one restart. MaxQuiet bounds the wait. A manual

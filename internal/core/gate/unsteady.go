@@ -2,43 +2,76 @@ package gate
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/csi"
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// resync is how long a synced Secret has to keep older content. Each node of the driver rewrites the Secret every five minutes.
-const resync = 6 * time.Minute
-
-// unsteady blocks a restart that only brings changes of the Secrets Store CSI driver which are unlikely to last. It is a quiet period
-// without a longest wait. Another change, or a person, takes the restart through.
+// unsteady blocks a restart after which the Pods would soon be stale again: each change that it brings is part of a restart loop, or is
+// content of a synced Secret that is unlikely to last. Any other change takes the restart through.
 func unsteady(input Input) *Block {
 	var first *Block
 	for _, source := range input.Brings.Newest() {
-		block := unsteadySource(source, input)
-		if block == nil || !input.Now.Before(block.RecheckAt) {
+		block := loop(source, input)
+		if !block.lasts(input.Now) {
+			block = reverted(source, input)
+		}
+		if !block.lasts(input.Now) {
 			return nil
 		}
-		if first == nil || block.RecheckAt.Before(first.RecheckAt) {
+		if first == nil || block.endsBefore(first) {
 			first = block
 		}
 	}
 	return first
 }
 
-func unsteadySource(source deps.Source, input Input) *Block {
-	switch at := input.Brings[source]; {
-	case input.Regressed[source]:
-		return timed(stored.QuietPeriod, at.Add(resync), fmt.Sprintf("the Secret %s has its former content again, which a node "+
+// lasts reports whether there is a block at an instant.
+func (b *Block) lasts(now time.Time) bool {
+	if b == nil {
+		return false
+	}
+	return b.RecheckAt.IsZero() || now.Before(b.RecheckAt)
+}
+
+func (b *Block) endsBefore(other *Block) bool {
+	return !b.RecheckAt.IsZero() && other.lasts(b.RecheckAt)
+}
+
+// reverted blocks the change of a synced Secret that has earlier content again. The rotation of a class waits for such a Secret too: new
+// Pods would start on its older content, and need a second restart.
+func reverted(source deps.Source, input Input) *Block {
+	if input.Urgent { // The older content may fix the Pods.
+		return nil
+	}
+	for _, secret := range slices.SortedFunc(maps.Keys(input.Reverts), deps.Source.Compare) {
+		revert := input.Reverts[secret]
+		awaited := source.Kind == v1alpha1.SecretProviderClass && revert.Older
+		concerned := secret == source || awaited
+		if block := Reverted(secret, revert); concerned && block.lasts(input.Now) {
+			return block
+		}
+	}
+	return nil
+}
+
+// Reverted is the wait for a synced Secret that has earlier content again, nil for none.
+func Reverted(secret deps.Source, revert observation.Revert) *Block {
+	switch until := revert.At.Add(observation.Resync); {
+	case revert.Alternating:
+		return timed(stored.PodsDisagree, until, fmt.Sprintf("the Secret %s keeps alternating between contents, because the Pods that "+
+			"mount its SecretProviderClass disagree and the Secrets Store CSI driver writes the files of each; KICK restarts nothing for it "+
+			"until one content has stayed for %s; restart the workloads with the oldest of those Pods, or enable the driver's rotation",
+			secret.Name, observation.Resync))
+	case revert.Older:
+		return timed(stored.QuietPeriod, until, fmt.Sprintf("the Secret %s has its former content again, which a node "+
 			"of the Secrets Store CSI driver may have written before its own Pod rotated; the restart follows if it stays for %s",
-			source.Name, resync))
-	case csi.Restless(source, input.History, input.Since):
-		return timed(stored.VersionsKeepChanging, at.Add(csi.Calm), fmt.Sprintf("the versions of the SecretProviderClass %s "+
-			"changed again right after two restarts, so restarts stop until they have held for %s; if they change at every poll (dynamic "+
-			"secrets, or Vault objects without secretKey), mend the class or take secretsStoreCSI: Follow from the workload; "+
-			"kubectl kick restart still works", source.Name, csi.Calm))
+			secret.Name, observation.Resync))
 	default:
 		return nil
 	}

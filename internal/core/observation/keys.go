@@ -184,6 +184,27 @@ func (r Record) Returned(reference deps.Reference) []Span {
 	return slices.DeleteFunc(spans, func(span Span) bool { return span.Until.IsZero() })
 }
 
+// LastChanges lists the last few changes of the content that a reference consumes, newest first and without gaps.
+func (r Record) LastChanges(reference deps.Reference) (times []time.Time) {
+	add := func(changedAt time.Time, earlier Stints) {
+		times = append(times, changedAt)
+		for _, stint := range earlier.newest() {
+			times = append(times, stint.Since)
+		}
+	}
+	if reference.Whole || r.Keys == nil {
+		add(r.ChangedAt, r.Earlier)
+	}
+	for _, name := range reference.Keys {
+		if known, ok := r.Keys.Of(name); ok && !reference.Whole {
+			add(known.ChangedAt, known.Earlier)
+		}
+	}
+	slices.SortFunc(times, func(a, b time.Time) int { return b.Compare(a) })
+	times = slices.CompactFunc(times, time.Time.Equal)
+	return times[:min(len(times), keptStints+1)]
+}
+
 // Lacks returns the first required key that the source does not have, empty for none.
 func (r Record) Lacks(reference deps.Reference) string {
 	if r.Keys == nil {

@@ -26,10 +26,11 @@ type Stint struct {
 // Stints lists earlier values, oldest first.
 type Stints []Stint
 
-// maxStints bounds the list, and the newest keptStints always stay. Content that returns from further back only costs a restart.
+// The list holds maxStints values, and the newest keptStints always stay. Content that returns from further back only costs a restart.
 const maxStints, keptStints = 5, 3
 
-// ended adds a value that has just been replaced. A value that keeps coming back keeps its first stint, which the oldest Pods came in.
+// ended adds a value that has just been replaced. A value that keeps coming back keeps its first stint, which shows the order of the
+// values. The list grows by up to keptStints for that.
 func (s Stints) ended(digest []byte, since, until time.Time) Stints {
 	next := slices.Concat(s, Stints{{Span{since, until}, digest}})
 	for len(next) > maxStints {
@@ -39,10 +40,17 @@ func (s Stints) ended(digest []byte, since, until time.Time) Stints {
 				dropped = i
 			}
 		}
+		cameBack := len(next.of(next[0].Digest)) > 1
+		if dropped == 0 && cameBack && len(next) <= maxStints+keptStints {
+			break
+		}
 		next = slices.Delete(next, dropped, dropped+1)
 	}
 	return next
 }
+
+// newest returns the last values, between which none was dropped.
+func (s Stints) newest() Stints { return s[max(0, len(s)-keptStints):] }
 
 // of returns the spans of one value.
 func (s Stints) of(digest []byte) (spans []Span) {

@@ -1,6 +1,7 @@
 package observation
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -58,5 +59,18 @@ func TestAnOlderRecordLearnsItsCertificateWithoutAChange(t *testing.T) {
 	next, result := Observe(record, Sight{ResourceVersion: record.ResourceVersion, Fingerprint: record.Fingerprint}, time.Unix(600, 0))
 	if result != NoChange || next.Pending || next.CertificateUnread() {
 		t.Errorf("%s: %+v", result, next)
+	}
+}
+
+func TestTheLastChangesHaveNoGaps(t *testing.T) {
+	record := minuteByMinute("a", "b", "a", "b", "a", "b", "a", "b", "a")
+	for _, reference := range []deps.Reference{{Whole: true}, {Keys: []string{"tls.crt"}}} {
+		var minutes []int64
+		for _, at := range record.LastChanges(reference) {
+			minutes = append(minutes, at.Unix()/60)
+		}
+		if !slices.Equal(minutes, []int64{9, 8, 7, 6}) {
+			t.Errorf("for %+v the changes are in the minutes %v", reference, minutes)
+		}
 	}
 }

@@ -14,14 +14,37 @@ func TestASyncedSecretIsDatedByItsCreationAndThenByItsChanges(t *testing.T) {
 	if !record.ChangedAt.Equal(created) || !record.LastWrite.Equal(sight.LastWrite) {
 		t.Errorf("the first sight is %+v", record)
 	}
-	for i, step := range []struct {
-		content   string
-		regressed bool
-	}{{"B", false}, {"A", true}, {"B", false}, {"A", true}, {"C", false}} {
-		sight.Fingerprint, sight.LastWrite = []byte(step.content), sight.LastWrite.Add(time.Minute)
-		if record, _ = observation.Observe(&record, sight, sight.LastWrite); record.ChangedAt.Before(sight.LastWrite) ||
-			record.Regressed() != step.regressed {
-			t.Errorf("change %d is dated %s, regressed: %t", i, record.ChangedAt, record.Regressed())
+	sight.Fingerprint, sight.LastWrite = []byte("B"), sight.LastWrite.Add(time.Minute)
+	if record, _ = observation.Observe(&record, sight, sight.LastWrite); record.ChangedAt.Before(sight.LastWrite) {
+		t.Errorf("the change is dated %s", record.ChangedAt)
+	}
+}
+
+func TestARevertKnowsTheOrderOfContentsAndWhetherTheyAlternate(t *testing.T) {
+	for _, tc := range []struct {
+		contents                     string
+		apart                        time.Duration
+		reverted, older, alternating bool
+	}{
+		{"AB", time.Minute, false, false, false},
+		{"ABA", time.Minute, true, true, false},
+		{"ABAB", time.Minute, true, false, false},
+		{"ABABA", time.Minute, true, true, true},
+		{"ABABA", time.Hour, true, true, false},
+		{"ABABAC", time.Minute, false, false, false},
+		{"XYABABABABABAB", time.Minute, true, false, true},
+		{"ABCABCABCABCA", time.Minute, true, true, true},
+		{"ABCABCABCABC", time.Minute, true, false, true},
+	} {
+		var record *observation.Record
+		now := time.Date(2026, 8, 6, 8, 0, 0, 0, time.UTC)
+		for _, content := range []byte(tc.contents) {
+			now = now.Add(tc.apart)
+			next, _ := observation.Observe(record, observation.Sight{LastWrite: now, Fingerprint: []byte{content}}, now)
+			record = &next
+		}
+		if got, reverted := record.Revert(); reverted != tc.reverted || got.Older != tc.older || got.Alternating != tc.alternating {
+			t.Errorf("%s, %s apart: %+v, %t", tc.contents, tc.apart, got, reverted)
 		}
 	}
 }

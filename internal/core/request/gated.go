@@ -2,9 +2,7 @@ package request
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,8 +13,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/history"
-	"github.com/kick-dev/kick/internal/core/instant"
-	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
@@ -31,12 +27,13 @@ func (r restart) gateInput() gate.Input {
 	}
 	input := gate.Input{
 		Namespace: facts.Namespace, Scope: facts.Scope, Now: r.now,
-		Latest: collected.Latest(), Since: r.since(), Last: r.last(), Writers: r.writers(),
+		Latest: collected.Latest(), Since: r.since(), Last: r.last(), Writers: facts.Writers,
 		Manual: r.Manual != nil, Override: r.override, ClusterOverride: r.override && r.Manual.ClusterOverride, Stale: len(r.Brings) > 0,
 		Missing: facts.Missing, Full: facts.Room.Full, Owners: facts.Owners, Release: facts.Release, Failing: r.HoldsUpHelm,
 	}
-	if input.Brings, input.History = r.Brings, r.pastRestarts(); !r.Urgent { // Older content may fix failing Pods.
-		input.Regressed = facts.Regressed
+	input.Brings, input.History, input.Urgent, input.Reverts = r.Brings, r.pastRestarts(), r.Urgent, r.reverts()
+	if len(r.flapping()) < len(r.Brings) { // The longer interval is not for the changes of other sources.
+		input.Last.Streak = 0
 	}
 	input.Eviction, input.Evicts, input.HasBudget = facts.Eviction, r.Rollout.Evicts, len(facts.Budgets.Selecting) > 0
 	input.ArgoRelease = r.argoRelease()
@@ -93,34 +90,6 @@ func (r restart) claim(recheckAt time.Time) gate.Claim {
 
 // since is when the request was opened.
 func (r restart) since() time.Time { return cmp.Or(r.OpenSince, r.now) }
-
-// last is the later of the restart on record and the stamp on the template. A stamp may be older than its restart.
-func (r restart) last() (last gate.Restart) {
-	switch record := r.Restart; {
-	case record == nil:
-	case r.Stamp.Unwritten(): // The restart before it has a streak that is lower by at most one.
-		last.Streak = max(0, record.Streak-1)
-	case r.Stamp == assess.NoStamp: // The request ended without a restart. The streak expires as it does after a restart.
-		last.Streak = gate.Restart{At: record.StartedAt.Time, Streak: record.Streak}.FollowedAt(r.since()).Streak
-	default:
-		last = gate.Restart{At: instant.Plausible(r.now, stored.TimeOf(record.Stamp), record.StartedAt.Time), Streak: record.Streak}
-	}
-	if at := instant.Plausible(r.now, stored.TimeOf(r.facts.Stamp)); at.After(last.At) {
-		return last.FollowedAt(at)
-	}
-	return last
-}
-
-// writers says who writes the changed sources.
-func (r restart) writers() string {
-	var writers []string
-	for _, source := range r.Open.Newest() {
-		if names := r.facts.Writers[source]; names != "" {
-			writers = append(writers, fmt.Sprintf("%s (%s %s)", names, source.Kind, source.Name))
-		}
-	}
-	return cmp.Or(strings.Join(writers, "; "), "managers that the API server does not name")
-}
 
 // hold waits at the gate.
 func (r restart) hold(block *gate.Block, input gate.Input) Step {

@@ -1,6 +1,8 @@
 package request_test
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -8,48 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/rollout"
 )
-
-// C049: whoever writes a source every second gets few restarts, at growing distances.
-func TestASourceThatFlapsIsRestartedAtGrowingIntervals(t *testing.T) {
-	w := newWorld(t)
-	w.manage(false, v1alpha1.Restart{MinInterval: lasting(30 * time.Second)})
-	w.facts.Writers = map[deps.Source]string{db: "left, right"}
-	var distances []time.Duration
-	last := w.now
-	for end := w.now.Add(15 * time.Minute); w.now.Before(end); w.pass(1) {
-		w.facts.Changes[db] = w.now
-		step := w.decide()
-		if w.status.CurrentRollout != nil && w.status.CurrentRollout.Streak > 0 && w.reason() == v1alpha1.ReasonMinInterval &&
-			!strings.Contains(w.status.Gate.Message, "left, right (Secret db)") {
-			t.Fatalf("the message does not name the writers: %s", w.status.Gate.Message)
-		}
-		if step.Stamp == "" {
-			continue
-		}
-		distances = append(distances, w.now.Sub(last))
-		last = w.now
-		w.issue(step.Stamp)
-		w.decide()
-		w.complete()
-	}
-	want := []time.Duration{0, 30 * time.Second, time.Minute, 2 * time.Minute, 4 * time.Minute}
-	if diff := cmp.Diff(want, distances); diff != "" {
-		t.Errorf("distances of the restarts (-want +got):\n%s", diff)
-	}
-	w.pass(3600)
-	w.kick()
-	w.complete()
-	w.decide()
-	w.pass(3600)
-	w.facts.Changes[db] = w.now
-	w.kick()
-	if w.status.CurrentRollout.Streak != 0 {
-		t.Errorf("streak %d after an hour of rest", w.status.CurrentRollout.Streak)
-	}
-}
 
 // A restart that is decided anew, since its source changed once more before the stamp was written, is still one in a row.
 func TestARestartThatIsDecidedAnewKeepsItsPlaceInARow(t *testing.T) {
@@ -58,12 +19,12 @@ func TestARestartThatIsDecidedAnewKeepsItsPlaceInARow(t *testing.T) {
 	var distances []time.Duration
 	last := w.now
 	for end := w.now.Add(15 * time.Minute); w.now.Before(end); w.pass(1) {
-		w.facts.Changes[db] = w.now
+		w.write(db)
 		if w.decide().Stamp == "" {
 			continue
 		}
 		w.pass(1)
-		w.facts.Changes[db] = w.now
+		w.write(db)
 		step := w.decide()
 		distances = append(distances, w.now.Sub(last).Truncate(10*time.Second))
 		last = w.now
@@ -71,7 +32,7 @@ func TestARestartThatIsDecidedAnewKeepsItsPlaceInARow(t *testing.T) {
 		w.decide()
 		w.complete()
 	}
-	want := []time.Duration{0, 30 * time.Second, time.Minute, 2 * time.Minute, 4 * time.Minute}
+	want := []time.Duration{0, 30 * time.Second, time.Minute, 2 * time.Minute, 4 * time.Minute, 5 * time.Minute}
 	if diff := cmp.Diff(want, distances); diff != "" {
 		t.Errorf("distances of the restarts (-want +got):\n%s", diff)
 	}
@@ -89,7 +50,7 @@ func TestAChangeLongAfterAFailureIsTheFirstOfItsKind(t *testing.T) {
 	w.facts.Rollout.Failed = true
 	w.decide()
 	w.pass(2 * 3600)
-	w.facts.Changes[db] = w.now
+	w.write(db)
 	w.decide()
 	w.pass(5)
 	w.kick()
@@ -99,95 +60,104 @@ func TestAChangeLongAfterAFailureIsTheFirstOfItsKind(t *testing.T) {
 	}
 }
 
-// fight has a source change each second for ten minutes, and then rest until the last change has had its restart.
-func (w *world) fight() {
-	w.t.Helper()
-	w.manage(false, v1alpha1.Restart{MinInterval: lasting(30 * time.Second)})
-	for end := w.now.Add(10 * time.Minute); w.now.Before(end); w.pass(1) {
-		w.facts.Changes[db] = w.now
-		if step := w.decide(); step.Stamp != "" {
-			w.issue(step.Stamp)
-			w.decide()
-			w.complete()
+func TestASourceThatFlapsIsRestartedAtGrowingIntervals(t *testing.T) {
+	for _, period := range []int{1, 20} {
+		r := newRun(t, 3)
+		r.play(1200, r.every(period, db))
+		for i, want := range []int{30, 60, 120, 240, 300, 300} {
+			if got := r.restarts[i+1] - r.restarts[i]; got < want || got > want+60 {
+				t.Fatalf("a change every %d s: restarts at %v", period, r.restarts)
+			}
+		}
+		if writers := r.status.CurrentRollout.StreakWriters; writers != "operator (Secret db)" || !strings.Contains(r.said, writers) {
+			t.Errorf("the writers are %q, and the last wait said %q", writers, r.said)
 		}
 	}
-	w.pass(600)
-	w.kick()
-	w.decide()
-	w.pass(5)
-	w.complete()
-	w.decide()
 }
 
-func TestAnOldFightIsForgottenAlsoWhereSomebodyRestartsInBetween(t *testing.T) {
-	for name, restart := range map[string]func(*world){
-		"through KICK": func(w *world) {
-			w.ask("alice", false)
-			w.kick()
-			w.decide()
-		},
-		"with kubectl": func(w *world) {
-			w.facts.Stamp = w.now.Format(time.RFC3339)
-			w.revision = rollout.Revision{Name: "web-9", CreatedAt: w.now.Truncate(time.Second)}
-		},
+func TestTheLongerIntervalEndsWithTheFlapping(t *testing.T) {
+	for name, tc := range map[string]struct {
+		then   func(*run)
+		within int
+	}{
+		"the source pauses":      {func(r *run) { r.play(31) }, 31},
+		"another source changes": {func(r *run) { r.write(settingsMap); r.play(12, r.every(10, db)) }, 12},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
-			w.settings.TTL = 24 * time.Hour
-			w.fight()
-			w.pass(3 * 3600)
-			restart(w)
-			w.pass(5)
-			w.complete()
-			w.decide()
-			w.pass(60)
-			w.facts.Changes[db] = w.now
-			w.pass(1)
-			w.kick()
+			r := newRun(t, 3)
+			r.play(600, r.every(10, db))
+			before := len(r.restarts)
+			if tc.then(r); len(r.restarts) != before+1 {
+				t.Errorf("restarts at %v, and none in the last %d s", r.restarts, tc.within)
+			}
 		})
 	}
 }
 
-// A container that exits by itself reads the change that a restart was decided for.
-func TestARestartThatIsNotNeededAfterAllKeepsTheRow(t *testing.T) {
-	w := newWorld(t)
-	w.fight()
-	row := w.status.CurrentRollout.Streak
-	w.pass(60)
-	w.facts.Changes[db] = w.now
-	w.decide()
-	w.pass(1800)
-	if w.decide().Stamp == "" {
-		t.Fatalf("no stamp in %s", w.steps[len(w.steps)-1])
-	}
-	w.pass(1)
-	w.startPods(w.now.Sub(noon).Seconds())
-	w.decide()
-	if got := w.status.CurrentRollout.Streak; row < 3 || got < row {
-		t.Errorf("%d in a row after %d: %s", got, row, w.steps[len(w.steps)-1])
+func TestARegularRenewalGoesOutAtOnceWhateverCameBefore(t *testing.T) {
+	for name, before := range map[string]func(*run, func()){
+		"nothing": func(*run, func()) {},
+		"an edit right after a restart": func(r *run, renew func()) {
+			r.play(7, renew)
+			r.write(settingsMap)
+		},
+		"a manual restart": func(r *run, renew func()) {
+			r.play(30, renew)
+			r.ask("alice", false)
+		},
+		"a long backoff": func(r *run, _ func()) { r.play(810, r.every(1, db)); r.play(30) },
+		"a streak of an older release": func(r *run, renew func()) {
+			r.play(20, renew)
+			r.status.CurrentRollout.Streak = 7
+		},
+	} {
+		for _, period := range []int{35, 40, 60} {
+			t.Run(fmt.Sprintf("%s, every %d s", name, period), func(t *testing.T) {
+				r := newRun(t, 3)
+				renew := r.every(period, db)
+				before(r, renew)
+				start := r.second
+				r.play(900, renew)
+				first := slices.IndexFunc(r.restarts, func(at int) bool { return at >= start })
+				for i := first; i < len(r.restarts); i++ {
+					atOnce := r.restarts[i]%period == 5
+					catchingUp := i > 0 && r.restarts[i]-r.restarts[i-1] == 30 && i-first < 6
+					if !atOnce && !catchingUp && r.restarts[i] > start+5 {
+						t.Fatalf("from %d on, restarts at %v", start, r.restarts)
+					}
+				}
+				if len(r.restarts)-first < 900/period {
+					t.Errorf("from %d on, restarts at %v", start, r.restarts)
+				}
+			})
+		}
 	}
 }
 
-func TestAnOldFightIsForgottenAlsoAfterAnEndWithoutARestart(t *testing.T) {
-	w := newWorld(t)
-	w.settings.TTL = 24 * time.Hour
-	w.fight()
-	somebodyRestarts := func() {
-		w.facts.Stamp = w.now.Format(time.RFC3339)
-		w.revision = rollout.Revision{Name: "web-9", CreatedAt: w.now.Truncate(time.Second)}
-		w.complete()
+func TestTwoRegularSourcesWaitNoLongerThanTheMinimumInterval(t *testing.T) {
+	for offset := 1; offset < 40; offset += 6 {
+		r := newRun(t, 3)
+		r.play(900, r.every(40, db), func() {
+			if r.second%40 == offset {
+				r.write(settingsMap)
+			}
+		})
+		if r.longestWait > 35 || r.status.CurrentRollout.Streak > 0 {
+			t.Errorf("%d s apart: a change waited %d s; restarts at %v", offset, r.longestWait, r.restarts)
+		}
 	}
-	w.pass(60)
-	w.facts.Changes[db] = w.now
-	w.decide()
-	w.pass(5)
-	somebodyRestarts()
-	w.pass(3600)
-	w.decide() // NoLongerRequired
-	w.pass(8 * 3600)
-	somebodyRestarts()
-	w.pass(60)
-	w.facts.Changes[db] = w.now
-	w.pass(1)
-	w.kick()
+}
+
+func TestSeveralWritesOfOneRenewalAreNoFlapping(t *testing.T) {
+	for _, writes := range []int{2, 6} {
+		r := newRun(t, 3)
+		r.play(600, func() {
+			if r.second%45 < writes {
+				r.write(db)
+			}
+		})
+		if r.longestWait > writes+5 {
+			t.Errorf("%d writes: a change waited %d s; restarts at %v", writes, r.longestWait, r.restarts)
+		}
+	}
 }

@@ -116,7 +116,7 @@ func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
 	case assess.Draining:
 		return d.drain()
 	case assess.Fresh:
-		return d.endWell()
+		return d.endUnlessPodsDisagree()
 	case assess.Paused:
 		return d.awaitResume()
 	case assess.OtherRollout:

@@ -16,7 +16,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -97,9 +96,9 @@ func (r restart) pass(input gate.Input) Step {
 // stamp puts the restart on record.
 func (r restart) stamp(canary string) Step {
 	due := &v1alpha1.Rollout{
-		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Manual != nil, Canary: canary, Streak: r.streak(),
-		Before: r.Health,
+		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Manual != nil, Canary: canary, Before: r.Health,
 	}
+	due.Streak, due.StreakWriters = r.streak()
 	cover(due, r.Changes)
 	if coversTheSame(r.Restart, due) {
 		switch {
@@ -170,16 +169,4 @@ func (r restart) newStamp() string {
 		return stamp
 	}
 	return r.now.UTC().Add(time.Nanosecond).Format(time.RFC3339Nano)
-}
-
-// streak counts the restarts in a row. A restart that replaces an unwritten one inherits its streak.
-func (r restart) streak() int32 {
-	switch last := r.last(); {
-	case r.Stamp.Unwritten():
-		return r.Restart.Streak
-	case r.Manual != nil || len(r.Open) == 0:
-		return last.FollowedAt(r.now).Streak
-	default: // The ledger records only the last change of each source, so the opening stands for the first change.
-		return last.NextStreak(r.facts.Scope.MinInterval(), instant.Latest(r.since(), last.At))
-	}
 }

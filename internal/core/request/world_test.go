@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -142,8 +143,8 @@ func (w *world) checkRepeatable(facts assess.Facts, step request.Step) {
 	if step.Stamp != "" {
 		again.Status.Progress = step.Status.Progress // The facts still show the rollout that the stamp interrupts.
 	}
-	if diff := cmp.Diff(step.Status, again.Status); again.Need == assess.NeedNothing && diff != "" {
-		w.t.Errorf("a repeated step decides otherwise (-first +second):\n%s", diff)
+	if again.Need == assess.NeedNothing && !equality.Semantic.DeepEqual(step.Status, again.Status) {
+		w.t.Errorf("a repeated step decides otherwise (-first +second):\n%s", cmp.Diff(step.Status, again.Status))
 	}
 	if step.Stamp != "" && again.Need == assess.NeedNothing && again.Stamp != step.Stamp {
 		w.t.Errorf("a repeated step stamps %q after %q", again.Stamp, step.Stamp)

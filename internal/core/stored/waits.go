@@ -49,6 +49,8 @@ var (
 	ReleaseInProgress    = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseInProgress, Blocked, eventually)
 	QuietPeriod          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonQuietPeriod, Collecting, soon)
 	VersionsKeepChanging = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonVersionsKeepChanging, Blocked, byPerson)
+	RestartLoop          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonRestartLoop, Blocked, byPerson)
+	PodsDisagree         = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPodsDisagree, Blocked, byPerson)
 	MinInterval          = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMinInterval, Held, soon)
 	EvictionBlocked      = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked, Blocked, byPerson)
 	Downtime             = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime, Blocked, byPerson)

@@ -142,6 +142,7 @@ func checkRequests(ctx context.Context, e *examination) {
 		return
 	}
 	const most = 10
+	checkFlapping(e, list.Items, most)
 	bad, waiting := 0, 0
 	for i := range list.Items {
 		of := &list.Items[i]

@@ -116,7 +116,7 @@ func instantOf(event eventsv1.Event) time.Time {
 // ownReasons holds the reasons of KICK's events. The timeline ignores events of the workload controllers.
 var ownReasons = map[string]bool{
 	report.EventKicked: true, report.EventKickSucceeded: true, report.EventKickNotNeeded: true, report.EventKickWaiting: true,
-	report.EventKickFailed: true, report.EventKickBlocked: true, report.EventStampRemoved: true, report.EventSourceFlapping: true,
+	report.EventKickFailed: true, report.EventKickBlocked: true, report.EventStampRemoved: true,
 }
 
 // addEvents adds an item for each event. Each event also ends the wait or rollout before it.
@@ -131,7 +131,7 @@ func (l *Lane) addEvents(events []eventsv1.Event, now time.Time) {
 			l.Items[open].To, l.Items[open].Going, open = &at, false, -1
 		}
 		switch event.Reason {
-		case report.EventKickWaiting, report.EventKickBlocked, report.EventSourceFlapping:
+		case report.EventKickWaiting, report.EventKickBlocked:
 			l.Items = append(l.Items, Item{Kind: Wait, From: at, To: &now, Going: true, Text: event.Note})
 			open = len(l.Items) - 1
 		case report.EventKicked:

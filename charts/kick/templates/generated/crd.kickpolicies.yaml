@@ -381,8 +381,8 @@ spec:
                   minInterval:
                     default: 30s
                     description: |-
-                      minInterval is the shortest time between two restarts of one workload. It doubles, up to an hour, each time
-                      its sources change again before it has passed, and goes back to its first value after an hour without a change.
+                      minInterval is the shortest time between two restarts of one workload. For a source that keeps changing more often than this, it
+                      doubles with each restart, up to ten times its value and at most an hour. Other changes do not wait for the longer interval.
                       0s sets no limit.
 
                       Example: 2m

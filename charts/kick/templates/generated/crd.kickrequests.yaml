@@ -748,10 +748,14 @@ spec:
                     type: string
                   streak:
                     description: |-
-                      streak counts the restarts in a row that came because sources changed again before the minimum interval had
-                      passed. Each of them doubles the interval.
+                      streak counts the restarts in a row, up to four, for sources that kept changing more often than the minimum interval. Each of them
+                      doubles the interval for such sources.
                     format: int32
                     type: integer
+                  streakWriters:
+                    description: streakWriters names the sources that kept changing
+                      before this restart, and the field managers that write them.
+                    type: string
                   waitedFor:
                     description: |-
                       waitedFor is the last reason that held this restart back, such as OutsideSchedule. It is empty if the restart waited only for

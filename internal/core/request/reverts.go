@@ -1,0 +1,41 @@
+package request
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/observation"
+)
+
+// reverts returns the synced Secrets that a restart waits for. Pods from before the newer content do not wait for it: they may be the
+// Pods that keep writing the older content, and only their restart would end that.
+func (r restart) reverts() map[deps.Source]observation.Revert {
+	reverts := maps.Clone(r.facts.Reverts)
+	maps.DeleteFunc(reverts, func(secret deps.Source, revert observation.Revert) bool {
+		spans := r.facts.Returned[secret]
+		return !revert.Older && len(spans) > 0 && freshness.ReadBefore(secret, spans[0].Since, r.facts.Pods)
+	})
+	return reverts
+}
+
+// endUnlessPodsDisagree ends a request whose Pods are fresh. While a synced Secret alternates, the Pods are fresh only half of the time.
+// The request then stays open, so that its warning lasts, and records the content that the Pods have.
+func (d decision) endUnlessPodsDisagree() Step {
+	for _, secret := range slices.SortedFunc(maps.Keys(d.facts.Reverts), deps.Source.Compare) {
+		revert := d.facts.Reverts[secret]
+		block := gate.Reverted(secret, revert)
+		if d.Ending.Restarted() || !revert.Alternating || !d.now.Before(block.RecheckAt) {
+			continue
+		}
+		step := restartOf(d).hold(block, gate.Input{})
+		if final := d.finalRestart(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh); !coversTheSame(d.Restart, final) {
+			step.Status.CurrentRollout = final
+		}
+		return step
+	}
+	return d.endWell()
+}

@@ -1,0 +1,67 @@
+package request_test
+
+import (
+	"testing"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/observation"
+)
+
+// syncer returns a function that writes contents to the synced Secret db, a minute apart.
+func (r *run) syncer() func(contents string) {
+	var record *observation.Record
+	return func(contents string) {
+		for _, content := range []byte(contents) {
+			next, _ := observation.Observe(record, observation.Sight{LastWrite: r.now.Add(-1), Fingerprint: []byte{content}}, r.now)
+			record = &next
+			r.facts.Changes[db], r.facts.Reverts = record.ChangedAt, nil
+			r.facts.Returned = map[deps.Source][]observation.Span{db: record.Returned(deps.Reference{Whole: true})}
+			if revert, reverted := record.Revert(); reverted {
+				r.facts.Reverts = map[deps.Source]observation.Revert{db: revert}
+			}
+			r.play(60, r.runContainers)
+		}
+	}
+}
+
+func (r *run) runContainers() {
+	for i := range r.pods {
+		r.pods[i].Runs = freshness.Runs{"app": {First: r.pods[i].ScheduledAt, Present: r.pods[i].ScheduledAt}}
+	}
+}
+
+func TestASyncedSecretThatAlternatesRestartsNothingAndWarns(t *testing.T) {
+	for last, restarts := range map[string]int{"B": 0, "BA": 1} {
+		r := newRun(t, 3)
+		sync := r.syncer()
+		sync("ABAB")
+		r.startPods(r.now.Sub(noon).Seconds() - 10) // A Pod is replaced in the second time of B.
+		before := len(r.restarts)
+		r.steps = nil
+		sync("ABABABABA" + last)
+		for _, step := range r.steps {
+			if step != "WaitingForGate/"+v1alpha1.ReasonPodsDisagree {
+				t.Fatalf("%s while the Secret alternates", step)
+			}
+		}
+		r.play(330, r.runContainers)
+		if len(r.restarts)-before != restarts || !r.status.Phase.Terminal() {
+			t.Errorf("ending with %s: restarts at %v, and then %s", last, r.restarts, r.reason())
+		}
+	}
+}
+
+func TestPodsFromBeforeTheNewerContentRestartAlthoughTheSecretAlternates(t *testing.T) {
+	r := newRun(t, 3)
+	sync, scope := r.syncer(), r.facts.Scope
+	sync("A")
+	before := len(r.restarts)
+	r.manage(true)
+	sync("BABABA")
+	r.facts.Scope = scope
+	if sync("BABAB"); len(r.restarts) != before+1 {
+		t.Errorf("restarts at %v", r.restarts)
+	}
+}

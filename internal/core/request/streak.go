@@ -1,0 +1,67 @@
+package request
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/gate"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// last is the later of the restart on record and the stamp on the template. A stamp may be older than its restart.
+func (r restart) last() (last gate.Restart) {
+	switch record := r.Restart; {
+	case record == nil:
+	case r.Stamp.Unwritten(): // The restart before it has a streak that is lower by at most one.
+		last.Streak = max(0, record.Streak-1)
+	case r.Stamp == assess.NoStamp: // The request ended without a restart.
+		last.Streak = record.Streak
+	default:
+		last = gate.Restart{At: instant.Plausible(r.now, stored.TimeOf(record.Stamp), record.StartedAt.Time), Streak: record.Streak}
+	}
+	last.At = instant.Latest(last.At, instant.Plausible(r.now, stored.TimeOf(r.facts.Stamp)))
+	return last
+}
+
+// streak returns the streak of the restart, and who causes it. A restart that repeats the one on record inherits both.
+func (r restart) streak() (streak int32, writers string) {
+	repeats := r.Restart != nil && len(r.Open) == 0
+	switch flapping := r.flapping(); {
+	case r.Stamp.Unwritten(), repeats:
+		return r.Restart.Streak, r.Restart.StreakWriters
+	case len(flapping) == 0, r.last().At.IsZero():
+		return 0, ""
+	default:
+		return min(r.last().Streak, gate.MaxStreak-1) + 1, words.Cut(gate.Writers(r.facts.Writers, flapping), maxMessage)
+	}
+}
+
+// flapping returns the sources of the restart that have not paused for the minimum interval since the change that the Pods have. Only the
+// source's own changes count, and not the times of restarts. So no earlier wait can make a slower source look fast.
+func (r restart) flapping() []deps.Source {
+	interval, covered := r.facts.Scope.MinInterval(), stored.Coverage(r.Restart).Changes
+	return slices.DeleteFunc(r.Brings.Newest(), func(source deps.Source) bool {
+		changes := r.facts.LastChanges[source]
+		if len(changes) == 0 { // The ledger has no record of a class or a manual restart.
+			changes = []time.Time{r.Brings[source], covered[source]}
+		}
+		// The ledger has only the last few changes. The first one is no older than the opening of the request.
+		openedLate := r.since().Sub(covered[source]) >= interval
+		return openedLate || !r.Brings[source].After(covered[source]) || paused(changes, covered[source], r.now, interval)
+	})
+}
+
+// paused reports whether changes, newest first, leave a gap of some length between two instants.
+func paused(changes []time.Time, from, to time.Time, length time.Duration) bool {
+	for _, at := range changes {
+		if to.After(from) && to.Sub(at) >= length {
+			return true
+		}
+		to = at
+	}
+	return false
+}
