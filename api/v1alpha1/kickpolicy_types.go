@@ -111,7 +111,7 @@ type HelmMode string
 
 // The modes.
 const (
-	// HelmWait waits while Helm works on the release.
+	// HelmWait waits until Helm has applied the manifests of the release.
 	HelmWait HelmMode = "Wait"
 	// HelmIgnore restarts regardless, unless another policy of the workload waits for Helm.
 	HelmIgnore HelmMode = "Ignore"
@@ -220,8 +220,8 @@ type Restart struct {
 	// +optional
 	DisruptionBudgets BudgetMode `json:"disruptionBudgets,omitempty"`
 
-	// helm says whether restarts wait for Helm. With Wait, the default, a restart waits while Helm installs, upgrades or rolls back the
-	// release that owns the workload. A release that has not moved for rolloutDeadline holds nothing.
+	// helm says whether restarts wait for Helm. With Wait, the default, a restart waits until Helm has applied the manifests of the
+	// release that owns the workload. A change that belongs to a failed upgrade restarts nothing.
 	//
 	// +optional
 	Helm HelmMode `json:"helm,omitempty"`

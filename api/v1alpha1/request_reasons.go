@@ -43,9 +43,10 @@ const (
 	// Ends: When somebody mends it.
 	// Do: Mend what the message names, or override.
 	ReasonConfigurationError = "ConfigurationError"
-	// ReasonHelmInProgress (WaitingForGate): Helm installs, upgrades or rolls back the release that owns the workload.
-	// Ends: By itself: when Helm is done or may be waiting for the restart, or when it has not written the release for
-	// `restart.rolloutDeadline`.
+	// ReasonHelmInProgress (WaitingForGate): Helm installs, upgrades or rolls back the release that owns the workload, and has yet to apply
+	// its manifests. Or KICK cannot read the record of that release.
+	// Ends: By itself: when Helm has applied the manifests, or has not written the release for `restart.rolloutDeadline`. A record that
+	// cannot be read blocks for 30 seconds.
 	// Do: Wait, or override. See [Helm](gitops.md#helm).
 	ReasonHelmInProgress = "HelmInProgress"
 	// ReasonReleaseFailed (WaitingForGate): the change belongs to a release of Helm or Argo Rollouts that has failed. A restart would

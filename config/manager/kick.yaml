@@ -154,12 +154,6 @@ rules:
   verbs:
   - create
 - apiGroups:
-  - batch
-  resources:
-  - jobs
-  verbs:
-  - list
-- apiGroups:
   - events.k8s.io
   resources:
   - events

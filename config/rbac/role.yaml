@@ -83,12 +83,6 @@ rules:
   verbs:
   - create
 - apiGroups:
-  - batch
-  resources:
-  - jobs
-  verbs:
-  - list
-- apiGroups:
   - events.k8s.io
   resources:
   - events

@@ -29,21 +29,30 @@ type rule = queue.Rule[workload.Key]
 func (c *Controller) Loop() queue.Loop[workload.Key] {
 	watches := slices.Concat(
 		c.workloadRule().On(workload.Objects()...),
+		rule{Keys: c.awaitingReleaseOf, Matters: appliedByHelm, SkipInitial: true}.On(workload.Objects()...),
 		rule{Keys: targetOf, Matters: requestMatters, Seen: c.sawRequest}.On(&v1alpha1.KickRequest{}),
 		rule{Keys: c.inReachOf, Matters: queue.Respecified}.On(c.Gatherer.Scopes.PolicyObjects()...),
 	)
-	for _, kind := range source.Kinds() { // Policies select sources by their labels, and Helm tells by labels how far a release is.
+	for _, kind := range source.Kinds() {
 		consumers := func(ctx context.Context, object client.Object) ([]workload.Key, error) {
 			keys, err := c.concerned(ctx, source.KeyOf(kind, object))
 			waiting, failure := c.awaiting(ctx, helm.Recorded(object.GetNamespace(), object.GetLabels()))
 			return append(keys, waiting...), errors.Join(err, failure)
 		}
-		watches = append(watches, rule{Keys: consumers, Matters: queue.Redescribed, SkipInitial: true}.On(source.Metadata(kind))...)
+		watches = append(watches, rule{Keys: consumers, Matters: sourceMatters, SkipInitial: true}.On(source.Metadata(kind))...)
 	}
 	return queue.Loop[workload.Key]{
 		Name: "kickrequest", Workers: c.Workers, Reconciler: queue.RetryRaces(c.reconcile), Watches: watches, Waker: &c.Waker,
 		LogValues: func(key workload.Key) []any { return []any{"workload", key.String(), "request", nameOf(key).String()} },
 	}
+}
+
+// sourceMatters selects what policies tell sources by, and every write to a record of Helm.
+func sourceMatters(before, after client.Object) bool {
+	if helm.Recorded(after.GetNamespace(), after.GetLabels()) != (helm.ID{}) {
+		return queue.Written(before, after)
+	}
+	return queue.Redescribed(before, after)
 }
 
 // stepBatch is how long the steps of a rollout are collected. Each decision lists the Pods, and a rollout has several steps for each Pod.
@@ -114,7 +123,19 @@ func requestMatters(before, after client.Object) bool {
 }
 
 func awaitsHelm(object client.Object) bool {
-	return stored.StageOf(&object.(*v1alpha1.KickRequest).Status) == stored.AwaitingHelm
+	_, waits := stored.ReleaseWait(&object.(*v1alpha1.KickRequest).Status)
+	return waits
+}
+
+// appliedByHelm reports whether Helm has changed a workload. That shows the other workloads of the release that its hooks have ended.
+func appliedByHelm(before, after client.Object) bool {
+	old, _ := workload.Of(before)
+	current, _ := workload.Of(after)
+	return current.AppliedByHelm().After(old.AppliedByHelm())
+}
+
+func (c *Controller) awaitingReleaseOf(ctx context.Context, object client.Object) ([]workload.Key, error) {
+	return c.awaiting(ctx, helm.Owning(object))
 }
 
 // awaiting lists the workloads that wait for a Helm release. They may be in any namespace.
@@ -123,7 +144,7 @@ func (c *Controller) awaiting(ctx context.Context, release helm.ID) (keys []work
 		return nil, nil
 	}
 	var list v1alpha1.KickRequestList
-	if err := c.Client.List(ctx, &list); err != nil {
+	if err := c.Client.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list the requests that wait for Helm: %w", err)
 	}
 	for i := range list.Items {
@@ -134,7 +155,7 @@ func (c *Controller) awaiting(ctx context.Context, release helm.ID) (keys []work
 		if err != nil {
 			return keys, err
 		}
-		if w != nil && helm.Owning(w.Object()) == release {
+		if w != nil && slices.Contains(helm.Storages(w.Object()), release) {
 			keys = append(keys, w.Key)
 		}
 	}

@@ -22,7 +22,7 @@
 //	gate         Which check holds the restart? It asks the packages of this group.
 //	schedule     Are the windows open, and when do they open next?
 //	gitops       Who owns the workload, and is that owner in sync?
-//	helm         Does Helm work on the release?
+//	helm         Has Helm applied the release that a change belongs to?
 //	disruption   Do the PodDisruptionBudgets have room?
 //	canary       Who tries a change first, and may the others follow?
 //

@@ -4,8 +4,11 @@ package integration
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -16,125 +19,326 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/testbed"
 )
 
-// migratingChart writes the Secret db in a hook. An upgrade then runs the Job migrate, which lasts until the spec ends it.
-func migratingChart() string {
-	GinkgoHelper()
-	folder := GinkgoT().TempDir()
-	Expect(os.Mkdir(filepath.Join(folder, "templates"), 0o700)).To(Succeed())
-	for name, text := range map[string]string{
-		"Chart.yaml":  "{apiVersion: v2, name: shop, version: 1.0.0}",
-		"values.yaml": "{value: one, tag: one, phase: pre-upgrade}",
-		"templates/all.yaml": `
+// shopTemplates has the Secret db, which is a hook unless the values say otherwise, and its consumers web-0 and so on. The Job migrate
+// lasts until the spec ends it. With a checksum, the new Pods of the Deployment client are not ready until the spec says so.
+const shopTemplates = `
+{{- $namespace := .Values.target | default .Release.Namespace }}
 apiVersion: v1
 kind: Secret
 metadata:
   name: db
+  namespace: {{ $namespace }}
+  {{- if .Values.hooked }}
   annotations: {helm.sh/hook: "pre-install,pre-upgrade", helm.sh/hook-weight: "-1"}
+  {{- end }}
 stringData: {value: "{{ .Values.value }}"}
+{{- if .Values.phase }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: migrate-{{ .Values.value }}
+  name: migrate-{{ .Release.Revision }}
   annotations: {helm.sh/hook: "{{ .Values.phase }}"}
 spec:
   managedBy: example.com/spec
   template:
-    spec: {restartPolicy: Never, containers: [{name: app, image: registry.example/migrate}]}
+    spec: {restartPolicy: Never, containers: [{name: app, image: registry.example/migrate, args: ["{{ .Values.command }}"]}]}
+{{- end }}
+{{- range until (int .Values.webs) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
+metadata: {name: web-{{ . }}, namespace: {{ $namespace }} }
 spec:
-  selector: {matchLabels: {app: web}}
+  selector: {matchLabels: {app: web-{{ . }} }}
   template:
-    metadata: {labels: {app: web}}
+    metadata: {labels: {app: web-{{ . }} }}
     spec:
-      containers: [{name: app, image: "registry.example/app:{{ .Values.tag }}", envFrom: [{secretRef: {name: db}}]}]
-`,
-	} {
-		Expect(os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600)).To(Succeed())
-	}
-	return folder
+      containers: [{name: app, image: "registry.example/app:{{ $.Values.tag }}", envFrom: [{secretRef: {name: db}}]}]
+{{- end }}
+{{- if .Values.checksum }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: client}
+spec:
+  selector: {matchLabels: {app: client}}
+  template:
+    metadata:
+      labels: {app: client, ` + testbed.LabelNeverReady + `: "{{ .Release.IsUpgrade }}"}
+      annotations: {checksum: "{{ sha256sum .Values.value }}"}
+    spec:
+      containers: [{name: app, image: registry.example/client, envFrom: [{secretRef: {name: db}}]}]
+{{- end }}
+`
+
+// shopRelease is a release of those templates, made by the real Helm.
+type shopRelease struct {
+	namespace, folder string
+	web               *appsv1.Deployment
 }
 
-// upgrading starts an upgrade to a new value. The returned function ends the migration, and waits for Helm.
-func upgrading(ctx context.Context, namespace, folder, value, more string) (finish func()) {
-	done := make(chan struct{})
-	go func() {
-		defer GinkgoRecover()
-		defer close(done)
-		helm(ctx, "upgrade", "shop", folder, "--namespace", namespace, "--reuse-values", "--set", "value="+value+","+more)
-	}()
-	return func() {
-		GinkgoHelper()
-		const complete = `{"status":{"startTime":"2026-01-01T00:00:00Z","completionTime":"2026-01-01T00:00:01Z","succeeded":1,` +
-			`"conditions":[{"type":"SuccessCriteriaMet","status":"True"},{"type":"Complete","status":"True"}]}}`
-		job := &batchv1.Job{ObjectMeta: metadata(namespace, "migrate-"+value)}
-		Eventually(func() error {
-			return k8s.Status().Patch(ctx, job, client.RawPatch(types.MergePatchType, []byte(complete)))
-		}).WithContext(ctx).Should(Succeed())
-		Eventually(done).WithContext(ctx).Should(BeClosed())
+// newShopRelease installs the release under a policy. Its objects go to the namespace target, and its records to storage.
+func newShopRelease(ctx context.Context, storage, target, values string) shopRelease {
+	GinkgoHelper()
+	s := shopRelease{namespace: storage, folder: GinkgoT().TempDir(), web: &appsv1.Deployment{ObjectMeta: metadata(target, "web-0")}}
+	Expect(os.Mkdir(filepath.Join(s.folder, "templates"), 0o700)).To(Succeed())
+	for name, text := range map[string]string{
+		"Chart.yaml":         "{apiVersion: v2, name: shop, version: 1.0.0}",
+		"values.yaml":        "{value: one, tag: one, phase: pre-upgrade, command: migrate, hooked: true, webs: 1}",
+		"templates/all.yaml": shopTemplates,
+	} {
+		Expect(os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o600)).To(Succeed())
 	}
+	helm(ctx, "install", "shop", s.folder, "--namespace", storage, "--set", "target="+target+","+values, "--wait")
+	create(ctx, everything(target))
+	reached(ctx, v1alpha1.PhaseNoLongerRequired, s.web)
+	return s
+}
+
+func shopIn(ctx context.Context, values string) shopRelease {
+	GinkgoHelper()
+	namespace := newNamespace(ctx)
+	return newShopRelease(ctx, namespace, namespace, values)
+}
+
+// upgrade starts an upgrade. The channel gets its result.
+func (s shopRelease) upgrade(ctx context.Context, values string, flags ...string) <-chan error {
+	nextSecond()
+	done := make(chan error, 1)
+	go func() {
+		arguments := []string{"upgrade", "shop", s.folder, "--namespace", s.namespace, "--reuse-values", "--set", values}
+		_, err := bed.Helm(ctx, append(arguments, flags...)...)
+		done <- err
+	}()
+	return done
+}
+
+// The ends of a migration.
+const (
+	migrated = `"completionTime":"2026-01-01T00:00:01Z","succeeded":1,` +
+		`"conditions":[{"type":"SuccessCriteriaMet","status":"True"},{"type":"Complete","status":"True"}]`
+	migrationFailed = `"failed":1,"conditions":[{"type":"FailureTarget","status":"True"},{"type":"Failed","status":"True"}]`
+)
+
+// endMigration ends the Job of a revision.
+func (s shopRelease) endMigration(ctx context.Context, revision int, end string) {
+	GinkgoHelper()
+	job := &batchv1.Job{ObjectMeta: metadata(s.namespace, fmt.Sprint("migrate-", revision))}
+	patch := client.RawPatch(types.MergePatchType, []byte(`{"status":{"startTime":"2026-01-01T00:00:00Z",`+end+`}}`))
+	Eventually(func() error { return k8s.Status().Patch(ctx, job, patch) }).WithContext(ctx).Should(Succeed())
+}
+
+func helmSucceeds(ctx context.Context, done <-chan error) {
+	GinkgoHelper()
+	Eventually(done).WithContext(ctx).Should(Receive(Succeed()))
+}
+
+// failUpgrade runs an upgrade whose migration fails, and waits until KICK blocks its change.
+func (s shopRelease) failUpgrade(ctx context.Context, revision int, values string, flags ...string) {
+	GinkgoHelper()
+	done := s.upgrade(ctx, values, flags...)
+	blocked(ctx, v1alpha1.ReasonHelmInProgress, s.web)
+	s.endMigration(ctx, revision, migrationFailed)
+	Eventually(done).WithContext(ctx).Should(Receive(HaveOccurred()))
+	blocked(ctx, v1alpha1.ReasonReleaseFailed, s.web)
 }
 
 var _ = Describe("A Helm release in progress", func() {
-	var namespace, folder string
-	var web *appsv1.Deployment
-	BeforeEach(func(ctx SpecContext) {
-		namespace, folder = newNamespace(ctx), migratingChart()
-		helm(ctx, "install", "shop", folder, "--namespace", namespace)
-		web = &appsv1.Deployment{ObjectMeta: metadata(namespace, "web")}
-		rolledOut(ctx, web)
-		create(ctx, everything(namespace))
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, web)
-		nextSecond()
-	}, NodeTimeout(patience))
+	It("blocks the restart, so that a new Secret and a new image make one rollout, whatever another release does", func(ctx SpecContext) {
+		s := shopIn(ctx, "webs=1")
+		done := s.upgrade(ctx, "value=two,tag=two")
+		Expect(blocked(ctx, v1alpha1.ReasonHelmInProgress, s.web).Status.Gate.Overridable).To(BeTrue())
 
-	It("holds the restart, so that a new Secret and a new image make one rollout", func(ctx SpecContext) {
-		finish := upgrading(ctx, namespace, folder, "two", "tag=two")
-		Expect(blocked(ctx, v1alpha1.ReasonHelmInProgress, web).Status.Gate.Overridable).To(BeTrue())
-		for _, user := range [][]string{nil, member(ctx, namespace, "vera", "view")} {
-			Expect(explained(ctx, web, user...).Gate).To(ContainElement(And(
+		By("another release of the namespace runs a hook after its manifests")
+		other := GinkgoT().TempDir()
+		Expect(os.CopyFS(other, os.DirFS(s.folder))).To(Succeed())
+		job := strings.Replace(strings.Split(shopTemplates, "---")[1], "migrate-{{ .Release.Revision }}", "migrate-0", 1)
+		job, _, _ = strings.Cut(job, "{{- end }}")
+		Expect(os.WriteFile(filepath.Join(other, "templates", "all.yaml"), []byte(job), 0o600)).To(Succeed())
+		installed := make(chan error, 1)
+		go func() {
+			_, err := bed.Helm(ctx, "install", "other", other, "--namespace", s.namespace, "--set", "phase=post-install")
+			installed <- err
+		}()
+		Eventually(func() error {
+			return k8s.Get(ctx, client.ObjectKey{Namespace: s.namespace, Name: "migrate-0"}, &batchv1.Job{})
+		}).WithContext(ctx).Should(Succeed())
+
+		By("a Pod fails, which makes KICK decide again")
+		losesAPod(ctx, s.web)
+		for _, user := range [][]string{nil, member(ctx, s.namespace, "vera", "view")} {
+			Expect(explained(ctx, s.web, user...).Gate).To(ContainElement(And(
 				HaveField("Reason", v1alpha1.ReasonHelmInProgress), HaveField("Detail", ContainSubstring("Helm upgrades the release")))))
 		}
-		finish()
-		reached(ctx, v1alpha1.PhaseNoLongerRequired, web)
-		rolledOut(ctx, web)
-		Expect(revisions(ctx, web)).To(Equal(2))
-		Expect(stampOf(ctx, web)).To(BeEmpty())
+		s.endMigration(ctx, 0, migrated)
+		helmSucceeds(ctx, installed)
+		s.endMigration(ctx, 2, migrated)
+		helmSucceeds(ctx, done)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, s.web)
+		rolledOut(ctx, s.web)
+		Expect(revisions(ctx, s.web)).To(Equal(2))
+		Expect(stampOf(ctx, s.web)).To(BeEmpty())
+	}, NodeTimeout(patience*2))
 
-		By("without a new image the restart follows the upgrade")
-		nextSecond()
-		finish = upgrading(ctx, namespace, folder, "three", "tag=two")
-		blocked(ctx, v1alpha1.ReasonHelmInProgress, web)
-		finish()
-		restarted(ctx, 2, web)
-	}, NodeTimeout(patience*3))
+	It("costs one read of each state of a record, for any number of workloads", func(ctx SpecContext) {
+		s := shopIn(ctx, "webs=6")
+		var all []client.Object
+		for i := range 6 {
+			all = append(all, &appsv1.Deployment{ObjectMeta: metadata(s.namespace, fmt.Sprint("web-", i))})
+		}
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, all...)
+		readsOf := func(revision string) int {
+			events, err := bed.Audit().Events(testbed.AuditFilter{User: kickUser, Match: func(e testbed.AuditEvent) bool {
+				return e.Namespace == s.namespace && e.Name == "sh.helm.release.v1.shop."+revision
+			}})
+			Expect(err).NotTo(HaveOccurred())
+			return len(events)
+		}
+		Expect(readsOf("v1")).To(BeZero())
+		done := s.upgrade(ctx, "value=two")
+		for _, w := range all {
+			blocked(ctx, v1alpha1.ReasonHelmInProgress, w)
+		}
+		s.endMigration(ctx, 2, migrated)
+		helmSucceeds(ctx, done)
+		restarted(ctx, 1, all...)
+		Expect(readsOf("v2")).To(And(BeNumerically(">", 0), BeNumerically("<=", 3)), "created, and written before each of two hooks")
+		Expect(readsOf("v1")).To(BeNumerically("<=", 2), "deployed and superseded")
+		Expect(kickRead(s.namespace, "list", "jobs", 0)).To(BeZero())
 
-	It("holds nothing that Helm may be waiting for, and nothing if the policy says so", func(ctx SpecContext) {
-		By("a hook after the manifests runs kubectl kick wait")
-		finish := upgrading(ctx, namespace, folder, "two", "phase=post-upgrade")
-		stamp := stampedAgain(ctx, web, "")
-		waited(ctx, web)
-		finish()
+		By("a rotation outside an upgrade reads no record")
+		before := readsOf("v2")
+		rotated(ctx, &corev1.Secret{ObjectMeta: metadata(s.namespace, "db")}, "three", all...)
+		Expect(readsOf("v2")).To(Equal(before))
+	}, NodeTimeout(patience*2))
 
-		By("a Pod fails")
-		nextSecond()
-		finish = upgrading(ctx, namespace, folder, "three", "phase=pre-upgrade")
-		blocked(ctx, v1alpha1.ReasonHelmInProgress, web)
-		losesAPod(ctx, web)
-		stamp = stampedAgain(ctx, web, stamp)
-		reached(ctx, v1alpha1.PhaseSucceeded, web)
+	DescribeTable("restarts a workload while helm --wait waits for its client", func(ctx SpecContext, values string, flags ...string) {
+		s := shopIn(ctx, "checksum=true,"+values)
+		change(ctx, everything(s.namespace), func(p *v1alpha1.KickPolicy) {
+			p.Spec.Restart.Canary, p.Spec.Restart.MaxConcurrent = 1, new(int32(1))
+		})
+		done := s.upgrade(ctx, "value=two", append(flags, "--wait")...)
+		if values == "hooked=true" {
+			blocked(ctx, v1alpha1.ReasonHelmInProgress, s.web)
+			s.endMigration(ctx, 2, migrated)
+		}
+		restarted(ctx, 1, s.web)
+		Expect(done).NotTo(Receive())
+		rolledOutByHand(ctx, &appsv1.Deployment{ObjectMeta: metadata(s.namespace, "client")})
+		helmSucceeds(ctx, done)
+	},
+		Entry("without hooks", "hooked=false,phase=", NodeTimeout(patience)),
+		Entry("after a migration", "hooked=true", NodeTimeout(patience)),
+		Entry("with --no-hooks", "hooked=false", "--no-hooks", NodeTimeout(patience)),
+	)
+
+	It("blocks nothing that a hook may be waiting for, and nothing if the policy says so", func(ctx SpecContext) {
+		s, stamp := shopIn(ctx, "webs=1"), ""
+		for i, values := range []string{"value=two,phase=post-upgrade", "value=three,phase=pre-upgrade,command=kubectl kick wait deploy/web-0"} {
+			done := s.upgrade(ctx, values)
+			stamp = stampedAgain(ctx, s.web, stamp)
+			waited(ctx, s.web)
+			s.endMigration(ctx, 2+i, migrated)
+			helmSucceeds(ctx, done)
+		}
 
 		By("the policy ignores Helm")
+		done := s.upgrade(ctx, "value=four,command=migrate")
+		blocked(ctx, v1alpha1.ReasonHelmInProgress, s.web)
+		change(ctx, everything(s.namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Restart.Helm = v1alpha1.HelmIgnore })
+		stampedAgain(ctx, s.web, stamp)
+		s.endMigration(ctx, 4, migrated)
+		helmSucceeds(ctx, done)
+	}, NodeTimeout(patience*2))
+
+	It("says that its record cannot be read, and stops waiting", longStory, func(ctx SpecContext) {
+		s := shopIn(ctx, "webs=1")
+		record := secret(s.namespace, "sh.helm.release.v1.shop.v2", "")
+		record.Labels = map[string]string{"owner": "helm", "name": "shop", "version": "2", "status": "pending-upgrade"}
+		record.StringData = map[string]string{"release": "not-a-record"}
 		nextSecond()
-		rewrite(ctx, &corev1.Secret{ObjectMeta: metadata(namespace, "db")}, "four")
-		blocked(ctx, v1alpha1.ReasonHelmInProgress, web)
-		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Restart.Helm = v1alpha1.HelmIgnore })
-		stampedAgain(ctx, web, stamp)
-		finish()
-	}, NodeTimeout(patience*3))
+		create(ctx, record)
+		rewrite(ctx, &corev1.Secret{ObjectMeta: metadata(s.namespace, "db")}, "two")
+		Expect(blocked(ctx, v1alpha1.ReasonHelmInProgress, s.web).Status.Gate.Message).To(ContainSubstring("not in Helm's format"))
+		restarted(ctx, 1, s.web)
+		Expect(logged("not-a-record")).To(BeEmpty())
+	}, NodeTimeout(patience))
+})
+
+var _ = Describe("A Helm release that has failed", func() {
+	It("keeps the old Pods, also after its rollback, until the next upgrade, a new change or a manual restart", func(ctx SpecContext) {
+		s := shopIn(ctx, "webs=1")
+		s.failUpgrade(ctx, 2, "value=two,tag=two", "--rollback-on-failure")
+		Expect(conditionOf(existingRequest(ctx, s.web), v1alpha1.ConditionStalled)).To(HaveField("Status", BeEquivalentTo("True")))
+		Expect(explained(ctx, s.web).Gate).To(ContainElement(HaveField("Reason", v1alpha1.ReasonReleaseFailed)))
+		restarted(ctx, 0, s.web)
+
+		By("the next upgrade, with the same Secret and the old image")
+		done := s.upgrade(ctx, "value=two,tag=one")
+		blocked(ctx, v1alpha1.ReasonHelmInProgress, s.web)
+		s.endMigration(ctx, 4, migrated)
+		helmSucceeds(ctx, done)
+		restarted(ctx, 1, s.web)
+
+		By("a manual restart")
+		s.failUpgrade(ctx, 5, "value=three")
+		shows(ctx, "restart", kubectlName(s.web), "-n", s.namespace)
+		restarted(ctx, 2, s.web)
+
+		By("a new change")
+		s.failUpgrade(ctx, 6, "value=four")
+		nextSecond()
+		rewrite(ctx, &corev1.Secret{ObjectMeta: metadata(s.namespace, "db")}, "five")
+		restarted(ctx, 3, s.web)
+	}, NodeTimeout(patience*2))
+
+	It("keeps them under a new leader", Serial, longStory, func(ctx SpecContext) {
+		s := shopIn(ctx, "webs=1")
+		s.failUpgrade(ctx, 2, "value=two,tag=two", "--rollback-on-failure")
+		manager := &appsv1.Deployment{ObjectMeta: metadata(kickNamespace, release)}
+		refresh(ctx, manager)
+		scaleKick(ctx, 0)
+		Expect(k8s.Delete(ctx, existingRequest(ctx, s.web))).To(Succeed()) // Only the new leader can then give the reason.
+		scaleKick(ctx, *manager.Spec.Replicas)
+		blocked(ctx, v1alpha1.ReasonReleaseFailed, s.web)
+		restarted(ctx, 0, s.web)
+	}, NodeTimeout(patience*2))
+
+	It("lets a rotation go out that came during its migration", func(ctx SpecContext) {
+		s := shopIn(ctx, "hooked=false")
+		done := s.upgrade(ctx, "tag=two")
+		Eventually(func() error {
+			return k8s.Get(ctx, client.ObjectKey{Namespace: s.namespace, Name: "migrate-2"}, &batchv1.Job{})
+		}).WithContext(ctx).Should(Succeed())
+		rewrite(ctx, &corev1.Secret{ObjectMeta: metadata(s.namespace, "db")}, "rotated")
+		blocked(ctx, v1alpha1.ReasonHelmInProgress, s.web)
+		s.endMigration(ctx, 2, migrationFailed)
+		Eventually(done).WithContext(ctx).Should(Receive(HaveOccurred()))
+		restarted(ctx, 1, s.web)
+	}, NodeTimeout(patience))
+
+	It("includes one whose Helm was killed, and one that Flux stores in another namespace", func(ctx SpecContext) {
+		storage, target := newNamespace(ctx), newNamespace(ctx)
+		s := newShopRelease(ctx, storage, target, "webs=1")
+		change(ctx, s.web, func(d *appsv1.Deployment) { // As helm-controller marks it.
+			d.Annotations["meta.helm.sh/release-namespace"], d.Labels["helm.toolkit.fluxcd.io/namespace"] = target, storage
+		})
+		running, kill := context.WithCancel(ctx)
+		defer kill()
+		done := s.upgrade(running, "value=two,tag=two")
+		blocked(ctx, v1alpha1.ReasonHelmInProgress, s.web)
+		kill()
+		Eventually(done).WithContext(ctx).Should(Receive(HaveOccurred()))
+		change(ctx, everything(target), func(p *v1alpha1.KickPolicy) { p.Spec.Restart.RolloutDeadline = lasts(5 * time.Second) })
+		Expect(blocked(ctx, v1alpha1.ReasonReleaseFailed, s.web).Status.Gate.Message).To(ContainSubstring("was never finished"))
+		restarted(ctx, 0, s.web)
+		nextSecond()
+		nextSecond() // A change in the second after the deadline may still be Helm's.
+		rewrite(ctx, &corev1.Secret{ObjectMeta: metadata(target, "db")}, "three")
+		restarted(ctx, 1, s.web)
+	}, NodeTimeout(patience))
 })

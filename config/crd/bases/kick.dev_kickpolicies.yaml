@@ -344,8 +344,8 @@ spec:
                     type: string
                   helm:
                     description: |-
-                      helm says whether restarts wait for Helm. With Wait, the default, a restart waits while Helm installs, upgrades or rolls back the
-                      release that owns the workload. A release that has not moved for rolloutDeadline holds nothing.
+                      helm says whether restarts wait for Helm. With Wait, the default, a restart waits until Helm has applied the manifests of the
+                      release that owns the workload. A change that belongs to a failed upgrade restarts nothing.
                     enum:
                     - Wait
                     - Ignore

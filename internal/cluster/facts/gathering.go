@@ -9,10 +9,12 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gitops"
+	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -28,6 +30,8 @@ type Owners interface {
 type Gatherer struct {
 	Scopes *Scopes
 	Owners Owners
+	// Releases reads the records of Helm. It is nil in the plugin, which goes by the request.
+	Releases *source.ReleaseRecords
 	// Mounts is asked only for workloads whose policies follow the Secrets Store CSI driver.
 	Mounts Mounts
 	// Now is the API server's time.
@@ -118,8 +122,9 @@ func (g *Gathering) Supply(ctx context.Context, need assess.Need) error {
 		return g.supplyObstacle(ctx)
 	case assess.NeedBudgetPods:
 		return g.supplyBudgetPods(ctx)
-	case assess.NeedHooks:
-		return g.supplyHooks(ctx)
+	case assess.NeedHelmRecords:
+		q := helm.Question{Brings: g.Facts.Changes, Deadline: g.Facts.Scope.RolloutDeadline(), Now: g.Now()}
+		return g.supplyRecords(ctx, &g.Facts.Release, g.Workload, q)
 	case assess.NeedKeys:
 		return g.supplyKeys(ctx)
 	case assess.NeedNothing, assess.NeedRoom, assess.NeedPeers:
@@ -172,7 +177,7 @@ func (g *Gathering) startOver(ctx context.Context) error {
 		return err
 	}
 	g.AskOwners(ctx)
-	return g.ReadSnapshot(ctx)
+	return cmp.Or(g.AskRelease(ctx), g.ReadSnapshot(ctx))
 }
 
 // AskOwners takes the facts from the caches of GitOps objects, if a policy asks for them.

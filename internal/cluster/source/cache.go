@@ -3,6 +3,7 @@ package source
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +21,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/intern"
 	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/helm"
 )
 
 // entry is the cached form of a source. Clusters have many more Secrets and ConfigMaps than anybody consumes, and a whole
@@ -30,8 +32,8 @@ type entry struct {
 	name    string
 	version string
 	labels  map[string]string
-	// lastWrite is the result of LastWrite, in seconds since 1970.
-	lastWrite int64
+	// lastWrite is the result of LastWrite, and created the creation of a Helm record. Both are seconds since 1970.
+	lastWrite, created uint32
 	// controller is the UID of the owner that controls the source. A pointer keeps an entry within 64 bytes.
 	controller *types.UID
 }
@@ -49,13 +51,18 @@ func Slim(object any) (any, error) {
 		name:       metadata.Name,
 		version:    metadata.ResourceVersion,
 		labels:     intern.Map(metadata.Labels),
-		lastWrite:  LastWrite(metadata).Unix(),
+		lastWrite:  seconds(LastWrite(metadata)),
+	}
+	if helm.Recorded(metadata.Namespace, metadata.Labels) != (helm.ID{}) {
+		slim.created = seconds(metadata.CreationTimestamp.Time)
 	}
 	if controller := metav1.GetControllerOfNoCopy(metadata); controller != nil {
 		slim.controller = new(controller.UID)
 	}
 	return slim, nil
 }
+
+func seconds(at time.Time) uint32 { return uint32(min(max(at.Unix(), 0), math.MaxUint32)) }
 
 // marksOf lists the annotations of Reloader that are set on a source.
 func marksOf(metadata *metav1.PartialObjectMetadata) []string {
@@ -110,7 +117,10 @@ func (e *entry) DeepCopyObject() runtime.Object {
 func (e *entry) metadata() metav1.ObjectMeta {
 	whole := *e.ObjectMeta
 	whole.Name, whole.ResourceVersion, whole.Labels, whole.OwnerReferences = e.name, e.version, e.labels, e.GetOwnerReferences()
-	writers := metav1.ManagedFieldsEntry{Time: &metav1.Time{Time: time.Unix(e.lastWrite, 0)}}
+	if e.created != 0 {
+		whole.CreationTimestamp = metav1.Unix(int64(e.created), 0)
+	}
+	writers := metav1.ManagedFieldsEntry{Time: new(metav1.Unix(int64(e.lastWrite), 0))}
 	if len(whole.ManagedFields) > 0 {
 		writers.Manager = whole.ManagedFields[0].Manager
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/helm"
 )
 
-// Release returns the newest revision of a Helm release, from the metadata of its records. Helm keeps them in either kind of source.
+// Release returns the revisions of a Helm release, from the metadata of their records. Helm keeps them in either kind of source.
 func (r *Reader) Release(ctx context.Context, id helm.ID) (helm.Release, error) {
 	release := helm.Release{ID: id}
 	for _, kind := range Kinds() {
@@ -23,7 +23,11 @@ func (r *Reader) Release(ctx context.Context, id helm.ID) (helm.Release, error) 
 			return helm.Release{ID: id}, fmt.Errorf("list the records of the Helm release %s: %w", id, err)
 		}
 		for i := range records.Items {
-			release = release.With(records.Items[i].Labels, LastWrite(&records.Items[i]))
+			record := &records.Items[i]
+			release.Add(record.Labels, helm.Revision{
+				CreatedAt: record.CreationTimestamp.Time, WrittenAt: LastWrite(record),
+				Object: KeyOf(kind, record).Source, Version: record.ResourceVersion,
+			})
 		}
 	}
 	return release, nil

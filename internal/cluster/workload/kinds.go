@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -81,7 +82,7 @@ func Of(object client.Object) (*Workload, bool) {
 	default:
 		return nil, false
 	}
-	w.stampHeld = heldByAnother(object, w.stamp)
+	w.stampHeld, w.appliedByHelm = heldByAnother(object, w.stamp), helm.LastApply(object).Unix()
 	return w, true
 }
 

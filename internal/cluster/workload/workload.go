@@ -4,6 +4,7 @@ package workload
 
 import (
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
@@ -46,6 +47,8 @@ type Workload struct {
 	state    rollout.State
 	// observed is the generation that the controller of the workload has seen.
 	observed int64
+	// appliedByHelm is the result of helm.LastApply, in seconds since 1970.
+	appliedByHelm int64
 	// stamp is the value of the kind's restart field.
 	stamp string
 	// updateRevision names the current revision of a StatefulSet.
@@ -111,6 +114,9 @@ func (w *Workload) Writes() []rollout.Write {
 	}
 	return writes
 }
+
+// AppliedByHelm is when Helm last changed the workload. It is long ago if the workload does not show that.
+func (w *Workload) AppliedByHelm() time.Time { return time.Unix(w.appliedByHelm, 0) }
 
 // Stamp is the restartedAt annotation on the Pod template or the restartAt of a Rollout, empty if there is none.
 func (w *Workload) Stamp() string { return w.stamp }

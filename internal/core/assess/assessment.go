@@ -110,8 +110,6 @@ type Due struct {
 	Brings freshness.Changes
 	// Urgent is true if Pods fail, since the change may fix them.
 	Urgent bool
-	// HoldsUpHelm is true if Helm works on the release and may be waiting for Pods that only the restart fixes.
-	HoldsUpHelm bool
 	// Health is the state of the workload before the restart. It is nil if the restart is responsible for every Pod.
 	Health *v1alpha1.Health
 	// Certificate is the certificate that the stale Pods run on, nil if no renewal waits. Renews is true if the restart would deliver

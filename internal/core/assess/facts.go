@@ -41,7 +41,7 @@ type Facts struct {
 
 	// Owners is what the GitOps tools say about the workload, where a policy asks them.
 	Owners gitops.Facts
-	// Release is the Helm release that owns the workload, where a policy waits for it. Its hooks are supplied for NeedHooks.
+	// Release is the Helm release that owns the workload, where a policy waits for it. Its records are supplied for NeedHelmRecords.
 	Release helm.Release
 
 	// TemplateUser is the workload that runs this one's template.
@@ -193,8 +193,8 @@ const (
 	NeedBudgetPods
 	// NeedPeers: the workloads that share a change have to be looked up.
 	NeedPeers
-	// NeedHooks: the running hooks of the Helm release have to be listed.
-	NeedHooks
+	// NeedHelmRecords: the records of the Helm release have to be read.
+	NeedHelmRecords
 	// NeedKeys: the sources of the unchecked references have to be read.
 	NeedKeys
 )

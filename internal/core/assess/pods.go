@@ -36,12 +36,6 @@ func needsRestart(a Assessment, stale freshness.Lines) Assessment {
 	if len(stored.Wish(a.Manual).Without(freshness.Coverage{Changes: a.Brings})) > 0 {
 		a.Manual = nil // The Pods are younger than the manual restart. A restart for other changes must not use its override.
 	}
-	if s.facts.Release.Pending() && !s.Rollout.Complete {
-		longUnready := func(pod freshness.Reading) bool {
-			return pod.Ground == freshness.Older && pod.Unready && !pod.ScheduledAt.After(s.now.Add(-stillness))
-		}
-		a.HoldsUpHelm = a.Urgent || stale.Any(longUnready)
-	}
 	return withCertificate(a, a.Brings)
 }
 

@@ -20,7 +20,7 @@ type Consumer struct {
 	Rollout  rollout.State
 	// Stamp is the annotation on its Pod template.
 	Stamp string
-	// Releasing is true while Helm works on its release.
+	// Releasing is true until Helm has applied the manifests of its release.
 	Releasing bool
 	// Request is nil for a workload that needs no restart.
 	Request *v1alpha1.KickRequest
@@ -64,7 +64,6 @@ func (c *Consumer) peer(change freshness.Changes, self bool, q Question) Peer {
 	case c.needs(change) && !c.held(q.Now):
 		peer.State = Due
 	case !q.Available: // The asking workload is down already, and may be what holds this one.
-	case q.HoldsUpHelm && c.stage() == stored.AwaitingHelm: // Helm may be waiting for the asking workload.
 	case c.needs(change) || !c.Rollout.Available:
 		peer.State = Held
 	}

@@ -32,17 +32,16 @@ func TestACanaryThatStillCrashesTriesTheNextChangeToo(t *testing.T) {
 func TestACanaryThatWaitsForHelmIsHeldOnlyWhileHelmWorks(t *testing.T) {
 	change := freshness.Changes{{Kind: v1alpha1.Secret, Name: "ca"}: time.Unix(2, 0)}
 	for name, tc := range map[string]struct {
-		releasing, holdsUpHelm bool
-		want                   State
+		releasing bool
+		want      State
 	}{
-		"Helm works":                          {true, false, Held},
-		"Helm has just ended":                 {false, false, Due},
-		"Helm may wait for the one that asks": {true, true, Aside},
+		"Helm works":          {true, Held},
+		"Helm has just ended": {false, Due},
 	} {
 		peer := &Consumer{Releasing: tc.releasing, Rollout: rollout.State{Replicas: 1, Available: true}, Request: &v1alpha1.KickRequest{}}
 		peer.Request.Status.Phase = v1alpha1.PhaseWaitingForGate
 		peer.Request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonHelmInProgress}}
-		if got := peer.peer(change, false, Question{Available: true, HoldsUpHelm: tc.holdsUpHelm}).State; got != tc.want {
+		if got := peer.peer(change, false, Question{Available: true}).State; got != tc.want {
 			t.Errorf("%s: state %d, want %d", name, got, tc.want)
 		}
 	}

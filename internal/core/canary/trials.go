@@ -34,8 +34,6 @@ type Question struct {
 	Brings freshness.Changes
 	// Available is true if one of its Pods serves.
 	Available bool
-	// HoldsUpHelm is true if its Pods fail while Helm works on its release.
-	HoldsUpHelm bool
 	// OverrideUnchecked is true where nothing checks who may override.
 	OverrideUnchecked bool
 	Now               time.Time

@@ -52,9 +52,8 @@ type Input struct {
 	Full string
 	// Owners is what the GitOps tools say about the workload.
 	Owners gitops.Facts
-	// Release is the Helm release that owns the workload. Failing is true if Helm may be waiting for Pods that the restart cures.
+	// Release is the Helm release that owns the workload.
 	Release helm.Release
-	Failing bool
 	// Evicts is true for an Argo Rollout, and HasBudget if a PodDisruptionBudget selects the Pods.
 	Evicts, HasBudget bool
 	// Eviction is what the restart of an Argo Rollout would meet, nil for other kinds.

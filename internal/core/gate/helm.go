@@ -3,41 +3,41 @@ package gate
 import (
 	"fmt"
 
-	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/helm"
 )
 
-// release blocks a workload while Helm works on its release. Helm may yet bring a new template, and the old one may not suit the new
-// content. Failing Pods do not wait, because Helm may be waiting for them.
+// release blocks a workload until Helm has applied its manifests, and a change that belongs to a revision that has failed. The old
+// template may not suit the new content.
 func release(input Input) *Block {
-	if !input.Stale || input.Failing || !input.Scope.WaitsForHelm() {
+	if !input.Stale || !input.Scope.WaitsForHelm() {
 		return nil
 	}
-	hold := input.Release.Hold(input.Scope.RolloutDeadline(), input.Now)
+	hold := input.Release.Hold(input.helmQuestion())
 	if hold == nil {
 		return nil
 	}
-	return &Block{Wait: stored.HelmInProgress, Message: hold.Message, RecheckAt: hold.RecheckAt}
+	return &Block{Wait: hold.Wait, Message: hold.Message, RecheckAt: hold.RecheckAt}
+}
+
+func (input Input) helmQuestion() helm.Question {
+	return helm.Question{Brings: input.Brings, Deadline: input.Scope.RolloutDeadline(), Now: input.Now}
 }
 
 func whyReleaseAllows(input Input) string {
-	release := input.Release
-	state := fmt.Sprintf("revision %d of the release %s is %s", release.Revision, release.ID, release.Status)
+	release, newest := input.Release, input.Release.Newest()
+	state := fmt.Sprintf("revision %d of the release %s is %s", newest.Number, release.ID, newest.Status)
 	switch {
 	case release.Name == "":
 		return notApplicable
 	case release.Unseen:
 		return "the request shows no wait for the release " + release.String()
-	case release.Revision == 0:
+	case newest.Number == 0:
 		return "Helm has no record of the release " + release.String()
-	case !release.Pending():
+	case len(release.Needed(input.helmQuestion())) == 0:
 		return state
 	case !input.Stale:
 		return "asked only for stale Pods; " + state
-	case input.Failing:
-		return state + ", and Helm may be waiting for the Pods that fail"
-	case input.Now.Before(release.WrittenAt.Add(input.Scope.RolloutDeadline())):
-		return state + ", and its hook may be waiting for the restart"
 	default:
-		return state + ", and has not moved for " + input.Scope.RolloutDeadline().String()
+		return state + "; only KICK's manager reads Helm's records, and the request shows no wait for them"
 	}
 }

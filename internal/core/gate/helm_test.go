@@ -18,14 +18,15 @@ func TestWhomAnUpgradeByHelmHolds(t *testing.T) {
 	}{
 		"a stale workload":           {func(*gate.Input) {}, true},
 		"a fresh workload":           {func(in *gate.Input) { in.Stale = false }, false},
-		"a workload whose Pods fail": {func(in *gate.Input) { in.Failing = true }, false},
 		"a policy that ignores Helm": {func(in *gate.Input) { in.Scope.Policies[0].IgnoresHelm = true }, false},
 		"a release that hangs":       {func(in *gate.Input) { in.Now = began.Add(in.Scope.RolloutDeadline()) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			input := gate.Input{
 				Scope: policy.Scope{Policies: []policy.Policy{{}}}, Now: began, Stale: true,
-				Release: helm.Release{Revision: 2, Status: "pending-upgrade", WrittenAt: began, HooksRead: true},
+				Release: helm.Release{Supplied: true, Revisions: []helm.Revision{
+					{Number: 2, Status: "pending-upgrade", CreatedAt: began, WrittenAt: began, Record: &helm.Record{}},
+				}},
 			}
 			tc.edit(&input)
 			held := slices.ContainsFunc(gate.Links(input), func(link gate.Link) bool { return link.Name == gate.LinkHelm && link.Block != nil })

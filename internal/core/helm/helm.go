@@ -1,14 +1,25 @@
-// Package helm decides whether a restart waits for the Helm release that owns its workload. It goes by the labels of the records in which
-// Helm keeps a release, and never by their content.
+// Package helm decides whether a restart waits for the Helm release that owns its workload. There is one rule: a restart waits until Helm
+// has applied the manifests of a revision, and a change that belongs to a revision does not go out without them. The answer follows
+// from Helm's records and from who wrote what. The health of Pods plays no part.
 package helm
 
 import (
-	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+const (
+	nameAnnotation      = "meta.helm.sh/release-name"
+	namespaceAnnotation = "meta.helm.sh/release-namespace"
+	// fluxLabel names the namespace of the HelmRelease that has deployed an object.
+	fluxLabel = "helm.toolkit.fluxcd.io/namespace"
 )
 
 // ID names a release. The zero value stands for none.
@@ -20,11 +31,24 @@ func (id ID) String() string { return id.Namespace + "/" + id.Name }
 // Owning returns the release that owns an object. Anybody can write the annotations, so it ignores names that no release can have.
 func Owning(object metav1.Object) ID {
 	annotations := object.GetAnnotations()
-	id := ID{Namespace: annotations["meta.helm.sh/release-namespace"], Name: annotations["meta.helm.sh/release-name"]}
+	id := ID{Namespace: annotations[namespaceAnnotation], Name: annotations[nameAnnotation]}
 	if id.Name == "" || len(validation.IsValidLabelValue(id.Name))+len(validation.IsDNS1123Label(id.Namespace)) > 0 {
 		return ID{}
 	}
 	return id
+}
+
+// Storages lists where the records of an object's release may be. By default, Flux stores them in the namespace of the HelmRelease.
+func Storages(object metav1.Object) []ID {
+	id, flux := Owning(object), object.GetLabels()[fluxLabel]
+	switch {
+	case id == ID{}:
+		return nil
+	case flux == id.Namespace, len(validation.IsDNS1123Label(flux)) > 0:
+		return []ID{id}
+	default:
+		return []ID{id, {Namespace: flux, Name: id.Name}}
+	}
 }
 
 // Labels select the records of the release within its namespace.
@@ -38,60 +62,86 @@ func Recorded(namespace string, labels map[string]string) ID {
 	return ID{Namespace: namespace, Name: labels["name"]}
 }
 
-// Release is the newest revision of a release. The zero value holds nothing.
-type Release struct {
-	ID
-	Revision int
-	Status   string
-	// WrittenAt is when Helm last wrote the record, in whole seconds. It does so at the start, before each hook and at the end.
-	WrittenAt time.Time
-	// Hooks are those that run in the namespace of the release. HooksRead is true once they are listed.
-	Hooks     []Hook
-	HooksRead bool
-	// Unseen is true if the records may not be listed. Reported is then the wait that KICK has put on record, empty for none.
-	Unseen   bool
-	Reported string
+// IsManager reports whether a field manager is Helm by its name, as helm, helm-controller and terraform-provider-helm are.
+func IsManager(name string) bool { return strings.Contains(strings.ToLower(name), "helm") }
+
+// LastApply returns when Helm last changed an object of a release, in whole seconds, and zero if the object does not show it. A program
+// that embeds Helm writes under its own name, but it owns Helm's annotations.
+func LastApply(object metav1.Object) (last time.Time) {
+	if object.GetAnnotations()[nameAnnotation] == "" {
+		return last
+	}
+	for _, entry := range object.GetManagedFields() {
+		if entry.Time == nil || entry.Subresource != "" || !entry.Time.After(last) {
+			continue
+		}
+		annotates := entry.FieldsV1 != nil && strings.Contains(entry.FieldsV1.GetRawString(), `"f:`+nameAnnotation+`"`)
+		if annotates || IsManager(entry.Manager) {
+			last = entry.Time.Time
+		}
+	}
+	return last
 }
 
-// With returns the release after a look at one of its records. Older revisions can stay pending for good, and do not count.
-func (r Release) With(labels map[string]string, writtenAt time.Time) Release {
-	if revision, err := strconv.Atoi(labels["version"]); err == nil && revision > r.Revision {
-		r.Revision, r.Status, r.WrittenAt = revision, labels["status"], writtenAt
-	}
-	return r
+// Revision is one install, upgrade or rollback, as the metadata of its record shows it.
+type Revision struct {
+	Number int
+	Status string
+	// CreatedAt is when Helm began. WrittenAt is its last write of the record, which it makes before each hook and at the end.
+	// Both are whole seconds of the API server's clock.
+	CreatedAt, WrittenAt time.Time
+	// Object is the Secret or ConfigMap that holds the record, and Version its resourceVersion.
+	Object  deps.Source
+	Version string
+	// Record is nil until it is read.
+	Record *Record
 }
 
 // activities says what Helm does in each pending status.
-var activities = map[string]string{"pending-install": "installs", "pending-upgrade": "upgrades", "pending-rollback": "rolls back"}
-
-// Pending reports whether Helm has begun an operation and not ended it.
-func (r Release) Pending() bool { return activities[r.Status] != "" }
-
-// rollbackPause is how long a failed release still holds a restart. With --rollback-on-failure, Helm marks the upgrade as failed a moment
-// before it records the rollback.
-const rollbackPause = 10 * time.Second
-
-// Hold is a wait for Helm.
-type Hold struct {
-	Message   string
-	RecheckAt time.Time
+var activities = map[string]string{
+	"pending-install": "installs", "pending-upgrade": "upgrades", "pending-rollback": "rolls back", "uninstalling": "uninstalls",
 }
 
-// Hold returns nil if the release holds no restart. A Helm that is killed leaves its release pending, so the wait has a deadline.
-func (r Release) Hold(deadline time.Duration, now time.Time) *Hold {
-	pauseEnd, end := r.WrittenAt.Add(min(rollbackPause, deadline)), r.WrittenAt.Add(deadline)
-	switch {
-	case r.Reported != "":
-		return &Hold{Message: r.Reported}
-	case r.Status == "failed" && now.Before(pauseEnd):
-		return &Hold{fmt.Sprintf("revision %d of the Helm release %s has just failed; a rollback may follow", r.Revision, r.ID), pauseEnd}
-	case !r.Pending() || !now.Before(end) || r.hookMayWait():
-		return nil
+// Pending reports whether Helm has begun the revision and not ended it. A Helm that is killed leaves it so for good.
+func (r Revision) Pending() bool { return activities[r.Status] != "" }
+
+func (r Revision) succeeded() bool { return !r.Pending() && r.Status != "failed" }
+
+// Release is the release that owns a workload. The zero value blocks nothing.
+type Release struct {
+	// ID has the namespace of the records.
+	ID
+	// Revisions are those that Helm has not pruned, oldest first.
+	Revisions []Revision
+	// Workload is the one that the release owns. WorkloadApplied is Helm's last change of it.
+	Workload        Object
+	WorkloadApplied time.Time
+	// OthersApplied is Helm's last change of the release's other workloads and of its sources, hooks aside. It comes with the records.
+	OthersApplied time.Time
+	// Supplied is true once the Needed records are read.
+	Supplied bool
+	// Unseen is true if the records may not be listed.
+	Unseen bool
+	// ByRequest is true for the plugin, which reads no record. Reported is then the wait that the request shows, nil for none.
+	ByRequest bool
+	Reported  *Hold
+}
+
+// Add puts a revision in its place. It takes the number and status from the labels of the record.
+func (r *Release) Add(labels map[string]string, revision Revision) {
+	var err error
+	if revision.Number, err = strconv.Atoi(labels["version"]); err != nil {
+		return
 	}
-	// A hook appears a moment after the write that announces it, and no watch shows it. So the looks begin often and grow rarer.
-	return &Hold{
-		Message: fmt.Sprintf("Helm %s the release %s (revision %d); if the release does not move, the wait ends at %s",
-			activities[r.Status], r.ID, r.Revision, end.UTC().Format(time.RFC3339)),
-		RecheckAt: now.Add(min(max(now.Sub(r.WrittenAt), time.Second), end.Sub(now))),
+	revision.Status = labels["status"]
+	at, _ := slices.BinarySearchFunc(r.Revisions, revision.Number, func(other Revision, number int) int { return other.Number - number })
+	r.Revisions = slices.Insert(r.Revisions, at, revision)
+}
+
+// Newest returns the latest revision, the zero value for none.
+func (r Release) Newest() Revision {
+	if len(r.Revisions) == 0 {
+		return Revision{}
 	}
+	return r.Revisions[len(r.Revisions)-1]
 }

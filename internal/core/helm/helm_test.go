@@ -1,61 +1,42 @@
 package helm
 
 import (
+	"slices"
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-func TestWhenAReleaseHoldsARestart(t *testing.T) {
-	written := time.Unix(1000, 0)
-	for name, tc := range map[string]struct {
-		statuses map[string]string
-		age      time.Duration
-		hook     Hook
-		held     bool
-	}{
-		"no record":                     {},
-		"an install":                    {statuses: map[string]string{"1": "pending-install"}, held: true},
-		"an upgrade":                    {statuses: map[string]string{"9": "deployed", "10": "pending-upgrade"}, held: true},
-		"a rollback":                    {statuses: map[string]string{"2": "failed", "3": "pending-rollback"}, age: time.Minute, held: true},
-		"an older revision hangs":       {statuses: map[string]string{"9": "pending-upgrade", "10": "deployed"}},
-		"the newest revision hangs":     {statuses: map[string]string{"2": "pending-upgrade"}, age: time.Hour},
-		"a rollback may follow":         {statuses: map[string]string{"2": "failed"}, age: time.Second, held: true},
-		"none has followed":             {statuses: map[string]string{"2": "failed"}, age: time.Minute},
-		"a migration runs":              {statuses: map[string]string{"2": "pending-upgrade"}, hook: Hook{CreatedAt: written}, held: true},
-		"the manifests are applied":     {statuses: map[string]string{"2": "pending-upgrade"}, hook: Hook{CreatedAt: written, Post: true}},
-		"a hook waits for the restart":  {statuses: map[string]string{"2": "pending-upgrade"}, hook: Hook{CreatedAt: written, AwaitsKICK: true}},
-		"a hook is left from last time": {statuses: map[string]string{"2": "pending-upgrade"}, hook: Hook{Post: true}, held: true},
+func TestFluxMayStoreTheRecordsInTheNamespaceOfItsHelmRelease(t *testing.T) {
+	for label, want := range map[string][]ID{
+		"": {{"shop", "web"}}, "shop": {{"shop", "web"}}, "No_Namespace": {{"shop", "web"}}, "flux": {{"shop", "web"}, {"flux", "web"}},
 	} {
-		release := Release{Hooks: []Hook{tc.hook}}
-		for version, status := range tc.statuses {
-			release = release.With(map[string]string{"version": version, "status": status}, written)
-		}
-		now := written.Add(tc.age)
-		if hold := release.Hold(time.Hour, now); (hold != nil) != tc.held || hold != nil && !hold.RecheckAt.After(now) {
-			t.Errorf("%s: %+v", name, hold)
+		got := Storages(&metav1.ObjectMeta{
+			Annotations: map[string]string{namespaceAnnotation: "shop", nameAnnotation: "web"}, Labels: map[string]string{fluxLabel: label},
+		})
+		if !slices.Equal(got, want) {
+			t.Errorf("%q: %v, want %v", label, got, want)
 		}
 	}
 }
 
-func TestWhichHooksMayWaitForARestart(t *testing.T) {
-	for _, tc := range []struct {
-		events, command string
-		want            Hook
+func TestWhichWritesAreHelms(t *testing.T) {
+	at := metav1.NewTime(time.Unix(1000, 0))
+	annotates := metav1.NewFieldsV1(`{"f:metadata":{"f:annotations":{"f:meta.helm.sh/release-name":{}}}}`)
+	for name, tc := range map[string]struct {
+		entry metav1.ManagedFieldsEntry
+		helms bool
 	}{
-		{"pre-upgrade", "migrate --wait", Hook{}},
-		{"pre-upgrade", "kubectl kick status; sleep 1 & wait", Hook{}},
-		{"post-install,pre-upgrade", "migrate", Hook{}},
-		{"post-install,post-upgrade", "check.sh", Hook{Post: true}},
-		{"pre-upgrade", "kubectl kick wait deployment/web", Hook{AwaitsKICK: true}},
-		{"pre-upgrade", "kubectl-kick -n shop restart deployment/web --wait", Hook{AwaitsKICK: true}},
+		"the command":              {metav1.ManagedFieldsEntry{Manager: "helm", Time: &at}, true},
+		"Flux":                     {metav1.ManagedFieldsEntry{Manager: "helm-controller", Time: &at}, true},
+		"a program that embeds it": {metav1.ManagedFieldsEntry{Manager: "pulumi", Time: &at, FieldsV1: annotates}, true},
+		"an operator's status":     {metav1.ManagedFieldsEntry{Manager: "helm-operator", Time: &at, Subresource: "status"}, false},
+		"a person":                 {metav1.ManagedFieldsEntry{Manager: "kubectl-edit", Time: &at}, false},
 	} {
-		object := &metav1.ObjectMeta{Annotations: map[string]string{"helm.sh/hook": tc.events}}
-		spec := &corev1.PodSpec{Containers: []corev1.Container{{Command: []string{"sh", "-c"}, Args: []string{tc.command}}}}
-		if got, _ := HookOf(object, spec); got != tc.want {
-			t.Errorf("%s, %s: %+v", tc.events, tc.command, got)
+		object := &metav1.ObjectMeta{Annotations: map[string]string{nameAnnotation: "web"}, ManagedFields: []metav1.ManagedFieldsEntry{tc.entry}}
+		if got := LastApply(object); got.IsZero() == tc.helms {
+			t.Errorf("%s: %v", name, got)
 		}
 	}
 }

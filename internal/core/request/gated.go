@@ -29,7 +29,7 @@ func (r restart) gateInput() gate.Input {
 		Namespace: facts.Namespace, Scope: facts.Scope, Now: r.now,
 		Latest: collected.Latest(), Since: r.since(), Last: r.last(), Writers: facts.Writers,
 		Manual: r.Manual != nil, Override: r.override, ClusterOverride: r.override && r.Manual.ClusterOverride, Stale: len(r.Brings) > 0,
-		Missing: facts.Missing, Full: facts.Room.Full, Owners: facts.Owners, Release: facts.Release, Failing: r.HoldsUpHelm,
+		Missing: facts.Missing, Full: facts.Room.Full, Owners: facts.Owners, Release: facts.Release,
 	}
 	input.Brings, input.History, input.Urgent, input.Reverts = r.Brings, r.pastRestarts(), r.Urgent, r.reverts()
 	if len(r.flapping()) < len(r.Brings) { // The longer interval is not for the changes of other sources.
@@ -68,7 +68,6 @@ func (r restart) question() canary.Question {
 	}
 	return canary.Question{
 		Scope: scope, Brings: r.Brings, Available: r.Rollout.Available, OverrideUnchecked: r.settings.OverrideUnchecked, Now: r.now,
-		HoldsUpHelm: r.HoldsUpHelm,
 	}
 }
 

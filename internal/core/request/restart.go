@@ -52,10 +52,10 @@ func (r restart) try() Step {
 func (r restart) lacking(block *gate.Block) assess.Need {
 	facts := r.facts
 	doubtful := func(budget disruption.Budget) bool { return budget.Doubtful(r.Rollout) }
-	hooksUnread := facts.Release.Pending() && !facts.Release.HooksRead
+	recordsUnread := !facts.Release.Supplied && !facts.Release.ByRequest
 	switch {
-	case block != nil && block.Reason == v1alpha1.ReasonHelmInProgress && hooksUnread:
-		return assess.NeedHooks
+	case block != nil && block.Reason == v1alpha1.ReasonHelmInProgress && recordsUnread:
+		return assess.NeedHelmRecords
 	case block != nil:
 		return assess.NeedNothing
 	case len(facts.Unchecked) > 0:

@@ -24,7 +24,7 @@ const (
 	Queued
 	// Following: the restart waits for a canary.
 	Following
-	// AwaitingHelm: Helm works on the release of the workload.
+	// AwaitingHelm: Helm has yet to apply the release of the workload.
 	AwaitingHelm
 	// Held: a policy blocks the restart, by its state, its schedule or its interval.
 	Held

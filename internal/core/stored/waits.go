@@ -27,6 +27,15 @@ const (
 // Brief reports whether the wait soon ends by itself.
 func (w Wait) Brief() bool { return w.ends == soon }
 
+// ReleaseWait returns the wait of a request that a release blocks, and false for any other. The status may be nil.
+func ReleaseWait(status *v1alpha1.KickRequestStatus) (Wait, bool) {
+	if status == nil {
+		return Wait{}, false
+	}
+	found := waits[status.Ready().Reason]
+	return found, found == HelmInProgress || found == ReleaseFailed
+}
+
 // waits finds a wait by the reason in a status.
 var waits = map[string]Wait{}
 

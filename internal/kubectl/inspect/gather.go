@@ -17,7 +17,6 @@ import (
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/gitops"
-	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
 
@@ -83,7 +82,7 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 	r.askOwners(ctx, g)
 	snapshotErr := g.ReadSnapshot(ctx)
 	r.podsUnseen = snapshotErr != nil
-	failures := []error{snapshotErr, g.Supply(ctx, assess.NeedBudgetPods), g.Supply(ctx, assess.NeedHooks)}
+	failures := []error{snapshotErr, g.Supply(ctx, assess.NeedBudgetPods)}
 	if !g.Facts.Rollout.Complete && !r.podsUnseen {
 		failures = append(failures, g.Supply(ctx, assess.NeedObstacle))
 	}
@@ -105,7 +104,7 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 	return g.Facts, err
 }
 
-// askRelease reads the Helm release. A user who may not list its records goes by the request. A preview leaves out this passing wait.
+// askRelease reads the metadata of the Helm release. The request says what its records show. A preview leaves out this wait.
 func (r *factReader) askRelease(ctx context.Context, g *facts.Gathering) error {
 	if r.previews() {
 		return nil
@@ -113,9 +112,6 @@ func (r *factReader) askRelease(ctx context.Context, g *facts.Gathering) error {
 	err := g.AskRelease(ctx)
 	if release := &g.Facts.Release; release.Unseen {
 		r.note("the Helm release %s: you may not list its records, so only the request shows a wait for it", release.ID)
-		if r.request != nil && stored.StageOf(&r.request.Status) == stored.AwaitingHelm {
-			release.Reported = r.request.Status.Ready().Message
-		}
 	}
 	return err
 }

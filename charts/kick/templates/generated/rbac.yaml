@@ -82,12 +82,6 @@
   verbs:
   - create
 - apiGroups:
-  - batch
-  resources:
-  - jobs
-  verbs:
-  - list
-- apiGroups:
   - events.k8s.io
   resources:
   - events

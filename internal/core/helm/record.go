@@ -1,0 +1,125 @@
+package helm
+
+import (
+	"regexp"
+	"slices"
+	"time"
+)
+
+// Object names an object of a release.
+type Object struct{ Namespace, Kind, Name string }
+
+// Progress says how far a revision has come, as far as its record shows.
+type Progress int
+
+// The steps of a revision.
+const (
+	// BeforeManifests: a hook that precedes the manifests has yet to run, or has failed.
+	BeforeManifests Progress = iota
+	// Unsure: the record reads the same before and after Helm begins to apply. Helm does not write it when the last hook ends, and
+	// it does not record --no-hooks.
+	Unsure
+	// Applying: no hook precedes the manifests any more.
+	Applying
+	// Applied: a hook that follows the manifests has begun.
+	Applied
+)
+
+// Record holds the answers that the record of a revision gives. It has names of objects and none of their content.
+type Record struct {
+	Progress Progress
+	Rollback bool
+	// AwaitsKICK is true if the running hook waits for a restart.
+	AwaitsKICK bool
+	// Sources are the Secrets and ConfigMaps among the manifests. HookSources are those that the hooks of the revision have written.
+	Sources, HookSources []Object
+	// Templates tells the Pod templates of two revisions apart. The numbers mean nothing outside this process.
+	Templates map[Object]uint64
+
+	// Fault says why the record cannot be read, empty if it can. FaultSince is when the first read failed.
+	Fault      string
+	FaultSince time.Time
+}
+
+// Operation is what a revision does, as the events of hooks name it.
+type Operation string
+
+// The operations.
+const (
+	Install  Operation = "install"
+	Upgrade  Operation = "upgrade"
+	Rollback Operation = "rollback"
+	Delete   Operation = "delete"
+)
+
+// Hook is a hook as a record lists it.
+type Hook struct {
+	Kind   string
+	Events []string
+	// Phase is that of its run in this revision, empty before.
+	Phase string
+	// Commands holds the command line of each container.
+	Commands []string
+	// Sources are the Secrets and ConfigMaps that it writes.
+	Sources []Object
+}
+
+// awaitsKICK finds `kick wait` and `kick restart --wait` within one command.
+var awaitsKICK = regexp.MustCompile(`\bkick\s([^;&|\n]*\s)?(--)?wait(\s|$)`)
+
+// RecordOf returns the answers that the hooks of a revision give.
+func RecordOf(operation Operation, hooks []Hook) Record {
+	record := Record{Rollback: operation == Rollback, Progress: progressOf(operation, hooks)}
+	for _, hook := range hooks {
+		belongs := hook.precedes(operation) || hook.follows(operation)
+		if hook.Phase == "" || !belongs {
+			continue
+		}
+		record.HookSources = append(record.HookSources, hook.Sources...)
+		if hook.Phase == "Running" && slices.ContainsFunc(hook.Commands, awaitsKICK.MatchString) {
+			record.AwaitsKICK = true
+		}
+	}
+	return record
+}
+
+func (h Hook) precedes(o Operation) bool { return slices.Contains(h.Events, "pre-"+string(o)) }
+func (h Hook) follows(o Operation) bool  { return slices.Contains(h.Events, "post-"+string(o)) }
+
+// passed reports whether Helm has no need to wait for the hook. It waits only for Jobs and Pods.
+func (h Hook) passed() bool {
+	lasts := h.Kind == "Job" || h.Kind == "Pod"
+	instant := h.Phase == "Running" && !lasts
+	return h.Phase == "Succeeded" || instant
+}
+
+func progressOf(operation Operation, hooks []Hook) Progress {
+	var preceding, begun, passed, failed int
+	for _, hook := range hooks {
+		switch {
+		case hook.precedes(operation):
+			preceding++
+		case hook.follows(operation) && hook.Phase != "":
+			return Applied
+		default:
+			continue
+		}
+		if hook.Phase != "" {
+			begun++
+		}
+		if hook.passed() {
+			passed++
+		} else if hook.Phase == "Failed" && !hook.follows(operation) {
+			failed++
+		}
+	}
+	midway := begun > 0 && begun < preceding
+	switch {
+	case operation == Delete, midway, failed > 0:
+		return BeforeManifests
+	case passed == preceding:
+		return Applying
+	default:
+		return Unsure
+	}
+}
