@@ -107,3 +107,30 @@ func TestACanaryThatHasPassedMayBeScaledToZero(t *testing.T) {
 	s.c.pass(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
+
+func TestAnotherWorkloadReplacesACanaryThatLosesItsPodsMidway(t *testing.T) {
+	scaled := func(replicas ...int32) func(*scene, *workload) {
+		return func(s *scene, canary *workload) {
+			for _, count := range replicas {
+				canary.respec(func(spec *workloadSpec) { spec.replicas = count })
+				s.c.pass(time.Minute)
+				canary.pace.stuck = false
+			}
+		}
+	}
+	for name, then := range map[string]func(*scene, *workload){
+		"it is scaled to zero":          scaled(0),
+		"it is scaled to zero and back": scaled(0, 1),
+		"it is deleted":                 func(s *scene, canary *workload) { s.c.destroy(canary) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, all := underCluster(t, 1, v1alpha1.Restart{})
+			s.rotate("2")
+			s.c.pass(20 * time.Second)
+			then(s, all[0])
+			s.c.pass(time.Hour)
+			s.expectRestarts(2) // The second canary fails, and the first does not clear it by serving again.
+			s.expectHeld(s.w)
+		})
+	}
+}

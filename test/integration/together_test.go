@@ -99,6 +99,21 @@ var _ = Describe("A canary", func() {
 		rolledOutByHand(ctx, router)
 		restarted(ctx, 3, a, b)
 	}, NodeTimeout(patience*3))
+
+	It("gives way to another if it is scaled to zero during its restart", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		ca, c := secret(namespace, "ca", "1"), deployment(namespace, "c", envFromSecret("ca"))
+		a, b := deployment(namespace, "a", unready, envFromSecret("ca")), deployment(namespace, "b", unready, envFromSecret("ca"))
+		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 }, ca, a, b, c)
+		rewrite(ctx, ca, "2")
+		stampedAgain(ctx, a, "")
+		scaleTo(ctx, a, 0)
+		stampedAgain(ctx, b, "")
+		Eventually(func() *v1alpha1.Gate { return existingRequest(ctx, c).Status.Gate }).WithContext(ctx).Should(
+			And(HaveField("Reason", v1alpha1.ReasonAwaitingCanary), HaveField("Canary", "deployment/b")))
+		rolledOutByHand(ctx, b)
+		restarted(ctx, 1, c)
+	}, NodeTimeout(patience*2))
 })
 
 var _ = Describe("A PodDisruptionBudget", func() {

@@ -54,6 +54,7 @@ func (c *Consumer) peer(change freshness.Changes, self bool, q Question) Peer {
 	peer := c.in(Aside)
 	peer.Follows = c.stage() == stored.Following
 	switch try := c.tryOf(change); {
+	case try != nil && try.inconclusive() && !q.waives(c.Request): // It stays aside, so that it never displaces the next canary.
 	case try != nil:
 		peer.State, peer.TriedAt = c.outcomeOf(try, q), try.at
 	case c.Rollout.Replicas == 0, !self && c.lends():
@@ -92,34 +93,46 @@ func (c *Consumer) stage() stored.Stage {
 type try struct {
 	// at is the start of the first.
 	at time.Time
-	// succeeded is true if one of them completed. movedOn is true if another restart has followed that one.
-	succeeded, movedOn bool
-	// served is true if a Pod was available at that success.
-	served bool
-	// failed is true if the last one has failed, even if it completed later.
+	// succeeded is true if the last one completed, and served if a Pod was available then.
+	succeeded, served bool
+	// failed is true if one of them has failed, even if it completed later.
 	failed bool
 }
 
+// inconclusive reports whether the restart has neither passed nor failed, because the workload was scaled to zero before its end.
+func (t *try) inconclusive() bool { return t.succeeded && !t.served && !t.failed }
+
+// tryIn sums up some restarts, newest first. The first restart that leaves a serving Pod settles the try.
+func tryIn(records []v1alpha1.RestartRecord) (found *try) {
+	for _, record := range slices.Backward(records) {
+		if found == nil || found.inconclusive() {
+			found = &try{at: record.StartedAt.Time}
+		}
+		found.succeeded, found.served = record.Result == v1alpha1.ReasonSucceeded, record.Served
+		if found.failed = found.failed || stored.HasFailed(&record); found.served {
+			break
+		}
+	}
+	return found
+}
+
 // tryOf returns nil unless KICK has restarted the consumer with the change, or is writing that stamp.
-func (c *Consumer) tryOf(change freshness.Changes) (found *try) {
+func (c *Consumer) tryOf(change freshness.Changes) *try {
 	if c.Request == nil || len(stored.Uncovered(&c.Request.Status, change)) > 0 {
 		return nil
 	}
 	status := &c.Request.Status
 	for i, record := range slices.Backward(status.History) {
-		if found == nil && len(change.Without(freshness.Coverage{Changes: stored.Changes(record.Sources)})) == 0 {
-			found = &try{at: record.StartedAt.Time}
-		}
-		if found != nil && !found.succeeded {
-			found.succeeded, found.movedOn, found.failed = record.Result == v1alpha1.ReasonSucceeded, i > 0, record.Failure != ""
-			found.served = record.Served
+		if len(change.Without(freshness.Coverage{Changes: stored.Changes(record.Sources)})) == 0 {
+			return tryIn(status.History[:i+1])
 		}
 	}
-	switch {
-	case found != nil:
-		return found
-	case c.stamped(): // The history does not have the restart yet, or does not name all its sources.
-		return &try{at: stored.TimeOf(status.CurrentRollout.Stamp), succeeded: c.stage() == stored.Succeeded}
+	switch inHistory := len(status.History) > 0 && status.CurrentRollout.Draft == nil; {
+	case c.stamped() && inHistory: // A record names only some of its sources.
+		return tryIn(status.History[:1])
+	case c.stamped():
+		succeeded := c.stage() == stored.Succeeded
+		return &try{at: stored.TimeOf(status.CurrentRollout.Stamp), succeeded: succeeded, served: succeeded && c.Rollout.Available}
 	case c.stillCrashes(change):
 		return &try{at: status.History[0].StartedAt.Time, failed: true}
 	default:
@@ -146,17 +159,17 @@ func (c *Consumer) stamped() bool {
 		(last.Issued || last.Attempts > 0 || last.Stamp == c.Stamp || stored.Restarting(&c.Request.Status))
 }
 
-// outcomeOf says what became of a try. Only serving Pods prove a change: a rollout also completes if it is scaled to zero. What
+// outcomeOf says what became of a try. Only serving Pods prove a change, so scaling a failed canary to zero does not clear it. What
 // has passed stays passed.
 func (c *Consumer) outcomeOf(try *try, q Question) State {
 	switch stage := c.stage(); {
-	case q.waives(c.Request), try.served, try.succeeded && try.movedOn, c.Rollout.Available && (try.succeeded || c.recovered()):
+	case q.waives(c.Request), try.served, c.Rollout.Available && (try.succeeded || c.recovered()):
 		return Passed
 	case stage.Executing():
 		return Trying
 	case try.failed, stage == stored.Failed, c.Rollout.Replicas == 0:
 		return Failed
-	case try.succeeded, stage == stored.AwaitingRollout, stage == stored.AwaitingResume:
+	case stage == stored.AwaitingRollout, stage == stored.AwaitingResume:
 		return Trying
 	default:
 		return Failed

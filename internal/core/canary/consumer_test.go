@@ -9,6 +9,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // A workload whose Pods came after the change counts as fresh. That must not send the next bad change to another workload.
@@ -42,6 +43,40 @@ func TestACanaryThatWaitsForHelmIsHeldOnlyWhileHelmWorks(t *testing.T) {
 		peer.Request.Status.Phase = v1alpha1.PhaseWaitingForGate
 		peer.Request.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonHelmInProgress}}
 		if got := peer.peer(change, false, Question{Available: true}).State; got != tc.want {
+			t.Errorf("%s: state %d, want %d", name, got, tc.want)
+		}
+	}
+}
+
+func TestACanaryThatIsScaledToZeroDuringItsRestartStepsAside(t *testing.T) {
+	type history = []v1alpha1.RestartRecord
+	named := []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "ca", ChangedAt: metav1.NewMicroTime(time.Unix(2, 0))}}
+	emptied := v1alpha1.RestartRecord{Sources: named, Result: v1alpha1.ReasonSucceeded}
+	failed := v1alpha1.RestartRecord{Sources: named, Result: v1alpha1.ReasonSucceeded, Failure: "no progress"}
+	stuck := v1alpha1.RestartRecord{Sources: named, Result: v1alpha1.ReasonRolloutDeadlineExceeded}
+	unnamed, served := v1alpha1.RestartRecord{Result: v1alpha1.ReasonSucceeded}, v1alpha1.RestartRecord{Result: v1alpha1.ReasonSucceeded, Served: true}
+	zero, starting, serving := rollout.State{Complete: true}, rollout.State{Replicas: 1}, rollout.State{Replicas: 1, Complete: true, Available: true}
+	for name, tc := range map[string]struct {
+		history history
+		rollout rollout.State
+		want    State
+	}{
+		"at zero":                             {history{emptied}, zero, Aside},
+		"scaled up again":                     {history{emptied}, starting, Aside},
+		"scaled up again and serving":         {history{emptied}, serving, Aside},
+		"its record does not name the source": {history{unnamed}, zero, Aside},
+		"it had served":                       {history{served}, zero, Passed},
+		"a later restart has served":          {history{served, emptied}, zero, Passed},
+		"a later restart at zero":             {history{unnamed, emptied}, zero, Aside},
+		"it had failed":                       {history{failed}, zero, Failed},
+		"it had failed and restarts at zero":  {history{unnamed, failed}, zero, Failed},
+		"it was stuck and restarted again":    {history{unnamed, stuck}, zero, Failed},
+		"it had failed and recovers":          {history{failed}, serving, Passed},
+	} {
+		peer := &Consumer{Labelled: true, Rollout: tc.rollout, Request: &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{
+			Phase: v1alpha1.PhaseSucceeded, CurrentRollout: &v1alpha1.Rollout{Stamp: "then", Issued: true, Covers: named}, History: tc.history,
+		}}}
+		if got := peer.peer(stored.Changes(named), false, Question{Available: true}).State; got != tc.want {
 			t.Errorf("%s: state %d, want %d", name, got, tc.want)
 		}
 	}

@@ -5,6 +5,7 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -147,6 +148,9 @@ func (m Move) conclude(last *v1alpha1.RestartRecord, after *v1alpha1.KickRequest
 			endAs(last, after)
 		}
 	case result == v1alpha1.ReasonSucceeded, result != "" && last.Result == "":
+		if stored.HasFailed(last) && !m.Assessment.Rollout.Available { // Scaling to zero must not erase the failure of a canary.
+			last.Failure = cmp.Or(last.Failure, last.Result)
+		}
 		last.Result, last.EndedAt = result, new(metav1.NewMicroTime(m.Now))
 		last.Served = result == v1alpha1.ReasonSucceeded && m.Assessment.Rollout.Available
 	}

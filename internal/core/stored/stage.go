@@ -124,6 +124,11 @@ func TemplateOnly(status *v1alpha1.KickRequestStatus) bool {
 	return status.Ready().Reason == v1alpha1.ReasonTemplateOnly
 }
 
+// HasFailed reports whether a restart has failed, even if it completed later.
+func HasFailed(record *v1alpha1.RestartRecord) bool {
+	return record.Failure != "" || !slices.Contains([]string{"", v1alpha1.ReasonSucceeded, v1alpha1.ResultSuperseded}, record.Result)
+}
+
 // TimeOf returns the time in a restart annotation, the zero time for any other text.
 func TimeOf(stamp string) time.Time {
 	at, _ := time.Parse(time.RFC3339Nano, stamp)
