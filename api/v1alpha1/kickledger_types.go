@@ -91,6 +91,11 @@ type SourceRecord struct {
 	// +optional
 	FirstSight metav1.Time `json:"firstSight,omitzero"`
 
+	// witnessed is true if KICK saw the source being created, and did not merely find it.
+	//
+	// +optional
+	Witnessed bool `json:"witnessed,omitempty"`
+
 	// gaps are the times in which a Secret had no keys. Only older releases write them, and keep the digests of the last content.
 	//
 	// +optional

@@ -26,6 +26,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
 	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -205,6 +206,15 @@ func (c *Controller) read(
 	sight, found, err := c.Scopes.Sources.Sight(ctx, key, c.Ledger.Key(), recorded)
 	if err != nil || !found {
 		return nil, result, err
+	}
+	if record == nil {
+		policies, err := c.Scopes.Policies(ctx, key.Namespace)
+		if err != nil {
+			return nil, result, err
+		}
+		sight.Managed = slices.ContainsFunc(policies, func(p policy.Policy) bool {
+			return !p.OnlyRestrains && !p.CreatedAt.After(sight.CreatedAt)
+		})
 	}
 	observed, result := observation.Observe(record, sight, c.Now())
 	c.Metrics.Observed(result)

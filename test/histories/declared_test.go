@@ -2,6 +2,8 @@ package histories
 
 import (
 	"slices"
+	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -64,5 +66,52 @@ func (m *machine) declare(t *rapid.T) func() {
 		}
 		m.c.disturb(0)
 		w.moved()
+	}
+}
+
+// The Pods are scheduled a tenth of a second after their workload is created, and all of this happens within one second.
+func TestASourceThatIsCreatedInTheSecondOfItsPods(t *testing.T) {
+	declaring := workloadSpec{replicas: 1, declared: mail}
+	deploy := func(s *scene, spec workloadSpec) { s.w = s.c.create(workloadKey{v1alpha1.Deployment, "new"}, spec, brisk) }
+	late := func(s *scene, spec workloadSpec) {
+		deploy(s, spec)
+		s.c.pass(700 * time.Millisecond)
+		s.c.write(mail, map[string]string{"a": contentMark, "b": contentMark})
+	}
+	early := func(s *scene) {
+		s.c.write(mail, map[string]string{"a": contentMark})
+		s.c.pass(10 * time.Millisecond)
+		deploy(s, declaring)
+	}
+	for name, tc := range map[string]struct {
+		story    func(*scene, *manager)
+		restarts int
+	}{
+		"after them":  {func(s *scene, _ *manager) { late(s, declaring) }, 1},
+		"before them": {func(s *scene, _ *manager) { early(s) }, 0},
+		"after them, during a change of leader": {func(s *scene, m *manager) {
+			m.stop()
+			late(s, declaring)
+			s.c.pass(20 * time.Second)
+			s.lead()
+		}, 1},
+		"before them, and before the first policy": {func(s *scene, m *manager) {
+			m.stop()
+			s.c.deletePolicy("all")
+			early(s)
+			s.c.pass(5 * time.Second)
+			s.policy(func(*v1alpha1.KickPolicySpec) {})
+			s.lead()
+		}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t, v1alpha1.Deployment, 1)
+			m := s.lead()
+			s.c.pass(time.Minute + 100*time.Millisecond)
+			tc.story(s, m)
+			s.c.pass(time.Hour)
+			s.expectRestarts(tc.restarts)
+			s.expectCurrent()
+		})
 	}
 }

@@ -4,6 +4,7 @@ package integration
 
 import (
 	"context"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -77,6 +78,20 @@ var _ = Describe("Sources that annotations name", func() {
 		Expect(warned()).To(HaveLen(2), "each warning is given once")
 	}, NodeTimeout(patience*4))
 
+	It("restart a workload whose Pod was scheduled in the second of their creation", func(ctx SpecContext) {
+		namespace, _, _ := adoptedWeb(ctx)
+		declaring := withAnnotations(deployment(namespace, "declaring"), deps.ExtraSources, "secret/licence")
+		requiring := deployment(namespace, "requiring", envFromSecret("licence"))
+		nextSecond()
+		create(ctx, declaring, requiring)
+		Eventually(func() []corev1.Pod { return podsOf(ctx, declaring) }).WithContext(ctx).WithPolling(20 * time.Millisecond).Should(
+			ContainElement(HaveField("Spec.NodeName", Not(BeEmpty()))))
+		create(ctx, secret(namespace, "licence", "1"))
+		restarted(ctx, 1, declaring)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, requiring)
+		restarted(ctx, 0, requiring)
+	}, NodeTimeout(patience*2))
+
 	It("include one that only the Pods name, once it is declared", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		mesh, w := configMap(namespace, "mesh", "1"), statefulSet(namespace, "web", configMapVolume("mesh", ""))
@@ -149,7 +164,6 @@ var _ = Describe("Sources that annotations name", func() {
 		By("changing a source that only a pattern names, and creating another")
 		rewrite(ctx, far, "2")
 		restarted(ctx, 1, pattern)
-		barrier(ctx, namespace) // The new Pods are now older than the next source, also in whole seconds.
 		create(ctx, secret(namespace, "tls-b", "1"))
 		restarted(ctx, 2, pattern)
 

@@ -31,6 +31,7 @@ func encode(source deps.Source, record observation.Record) v1alpha1.SourceRecord
 		Earlier:         encodeStints(record.Earlier),
 		Emptied:         record.Emptied,
 		FirstSight:      metav1.NewTime(record.FirstSight),
+		Witnessed:       record.Witnessed,
 		Immutable:       record.Immutable,
 		Reborn:          record.Reborn,
 	}
@@ -63,6 +64,7 @@ func decode(record *v1alpha1.SourceRecord) (name deps.Source, decoded observatio
 		Earlier:         decodeStints(record.Earlier),
 		Emptied:         record.Emptied,
 		FirstSight:      record.FirstSight.Time,
+		Witnessed:       record.Witnessed,
 		Immutable:       record.Immutable,
 		Reborn:          record.Reborn,
 	}

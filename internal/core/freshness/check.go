@@ -66,6 +66,15 @@ type change struct {
 	returned           []observation.Span
 }
 
+// latest is the last instant at which a change may have happened. For content that KICK only found, that is its timestamp: a doubt would
+// restart the fresh Pods of most deploys when KICK first starts.
+func latest(at time.Time, debut *observation.Debut) time.Time {
+	if debut != nil && debut.Witnessed && at.Nanosecond() == 0 {
+		return at.Add(time.Second - observation.Precision)
+	}
+	return at
+}
+
 func (e *Evidence) check(source deps.Source, at time.Time) *Line {
 	// The end of a request and the template say nothing about a terminating Pod.
 	forTerminating := change{source: source, at: at, debut: e.Debuts[source], returned: e.Returned[source]}
@@ -121,7 +130,7 @@ func (e *Evidence) revisedAfter(source deps.Source, at time.Time) bool {
 	}
 	created := e.Revision.CreatedAt
 	switch {
-	case !at.After(created):
+	case !latest(at, e.Debuts[source]).After(created):
 		return true
 	case created.Before(e.CreatedAt):
 		return false // A recreated workload adopts its revision, so the write of its template says nothing about the age of the Pods.

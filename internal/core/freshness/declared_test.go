@@ -38,3 +38,31 @@ func TestEveryContainerReadsADeclaredSourceAtItsStart(t *testing.T) {
 		}
 	}
 }
+
+func TestASourceThatIsCreatedInTheSecondOfAPodIsInDoubt(t *testing.T) {
+	licence := deps.Source{Kind: v1alpha1.Secret, Name: "licence"}
+	for name, tc := range map[string]struct {
+		source              deps.Source
+		declared, witnessed bool
+		pod                 built
+		want                freshness.Ground
+	}{
+		"it is declared":                      {licence, true, true, requiring().scheduled(20, ownsDate), freshness.Older},
+		"KICK has only found it":              {licence, true, false, requiring().scheduled(20, ownsDate), freshness.Younger},
+		"the Pod is of the next second":       {licence, true, true, requiring().scheduled(21, ownsDate), freshness.Younger},
+		"it is optional":                      {db, false, true, requiring().mounting(true).scheduled(20, ownsDate), freshness.Older},
+		"it is required":                      {db, false, true, requiring().scheduled(20, ownsDate), freshness.Awaited},
+		"it is declared and a volume's":       {db, true, true, requiring().mounting(false).scheduled(20, ownsDate), freshness.Awaited},
+		"it is declared and all require it":   {db, true, true, requiring().reading("log", "k", false).scheduled(20, ownsDate), freshness.Awaited},
+		"it is declared and one does without": {db, true, true, requiring().scheduled(20, ownsDate), freshness.Older},
+	} {
+		pod, _ := freshness.PodOf(tc.pod.Pod)
+		known := freshness.Evidence{Debuts: map[deps.Source]*observation.Debut{tc.source: {Source: true, Witnessed: tc.witnessed}}}
+		if known.Pods = []freshness.Pod{pod}; tc.declared {
+			known.Pods = freshness.Declaring(known.Pods, deps.With(nil, deps.Declared, tc.source))
+		}
+		if got := check(freshness.Changes{tc.source: at(20)}, known)[0].Readings[0].Ground; got != tc.want {
+			t.Errorf("%s: ground %d, want %d", name, got, tc.want)
+		}
+	}
+}

@@ -97,7 +97,7 @@ func (p *Pod) ground(change change) Ground {
 		since = since.Add(time.Second - time.Microsecond)
 	}
 	switch {
-	case !change.at.After(since):
+	case !latest(change.at, change.debut).After(since):
 		return Younger
 	case p.awaited(change, fetches):
 		return Awaited
@@ -112,18 +112,28 @@ func (p *Pod) fetchesOf(source deps.Source) []deps.Reference {
 	return slices.DeleteFunc(slices.Clone(p.Fetches), func(fetch deps.Reference) bool { return fetch.Source != source })
 }
 
-// awaited reports whether each fetch of the source requires something that the change created. A reader that ran before the change
-// disproves that: the source existed earlier, and KICK did not see it.
+// awaited reports whether each fetch of the source requires something that the change created. A container that waits for such a fetch
+// cannot read a declared source earlier either. A reader that ran before the change disproves that: the source existed earlier, and KICK
+// did not see it.
 func (p *Pod) awaited(change change, fetches []deps.Reference) bool {
 	if change.debut == nil {
 		return false
 	}
+	var waiting []deps.Reader
 	for _, fetch := range fetches {
-		if !change.debut.Unblocks(fetch) || p.Runs.anyBefore(fetch.Readers, change.at.Truncate(time.Second)) {
+		if fetch.Origin == deps.Template && !change.debut.Unblocks(fetch) {
 			return false
 		}
+		if fetch.Origin == deps.Template {
+			waiting = append(waiting, fetch.Readers...)
+		}
 	}
-	return true
+	startsFreely := func(reader deps.Reader) bool { // A missing volume blocks all containers.
+		return !slices.ContainsFunc(waiting, func(w deps.Reader) bool { return w.Channel == deps.Volume || w.Container == reader.Container })
+	}
+	return len(waiting) > 0 && !slices.ContainsFunc(fetches, func(fetch deps.Reference) bool {
+		return slices.ContainsFunc(fetch.Readers, startsFreely) || p.Runs.anyBefore(fetch.Readers, change.at.Truncate(time.Second))
+	})
 }
 
 // undisturbed reports whether the Pod was scheduled while the source had this content before, and none of its readers has started since

@@ -10,6 +10,8 @@ import (
 type Debut struct {
 	// Source is true if the change created the source.
 	Source bool `json:"source,omitempty"`
+	// Witnessed is true if KICK saw that creation. Its timestamp has whole seconds, so it may have come anywhere in that second.
+	Witnessed bool `json:"witnessed,omitempty"`
 	// Keys are the keys that the change added.
 	Keys []string `json:"keys,omitempty"`
 }

@@ -225,6 +225,7 @@ func (r Record) Debut(changedAt time.Time) *Debut {
 	if r.CreatedAt.IsZero() {
 		debut.Source = changedAt.Equal(changedAt.Truncate(time.Second)) // Only first sights are dated in whole seconds.
 	}
+	debut.Witnessed = debut.Source && r.Witnessed
 	for _, key := range r.Keys {
 		if key.Added && key.ChangedAt.Equal(changedAt) {
 			debut.Keys = append(debut.Keys, key.Name)

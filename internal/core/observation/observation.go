@@ -39,6 +39,8 @@ type Record struct {
 	Emptied bool
 	// FirstSight is the date that KICK gave the content at its first read. It is zero in records from older versions of KICK.
 	FirstSight time.Time
+	// Witnessed is true if KICK saw the source being created, and did not merely find it.
+	Witnessed bool
 	// Certificates are the last values of the key tls.crt, oldest first.
 	Certificates []Certificate
 	// Immutable is true while the source is immutable.
@@ -54,7 +56,9 @@ type Sight struct {
 	// LastWrite is the latest of the creation and the writes that the API server dates in managedFields.
 	LastWrite time.Time
 	// CreatedAt is when the API server created the source.
-	CreatedAt   time.Time
+	CreatedAt time.Time
+	// Managed is true if a policy applied to the namespace by then. Only a first read needs it.
+	Managed     bool
 	Fingerprint []byte
 	KeyID       string
 	// Keys holds the digest of each value, nil if the source has too many keys.
@@ -119,7 +123,7 @@ func (r *Record) replacedImmutable(sight Sight, next Record, result Result) bool
 
 func compare(record *Record, sight Sight, now time.Time) (Record, Result) {
 	if record == nil {
-		return firstSight(sight), Baseline
+		return firstSight(sight, now), Baseline
 	}
 	if known := *record; known.LastWrite.After(now.Add(implausible)) {
 		known.LastWrite = time.Time{}
@@ -150,14 +154,19 @@ func compare(record *Record, sight Sight, now time.Time) (Record, Result) {
 	}
 }
 
-// firstSight dates a synced Secret by its creation. Its last write is never older than minutes, and would restart every consumer.
-func firstSight(sight Sight) Record {
+// witnessWithin is how soon after its creation KICK has to read a source to have seen that creation. It allows for a change of leader.
+const witnessWithin = time.Minute
+
+// firstSight dates a synced Secret by its creation. Its last write is never older than minutes, and would restart every consumer. The
+// driver creates it for a Pod that is yet to start, so that creation is no change to witness.
+func firstSight(sight Sight, now time.Time) Record {
 	written := sight.LastWrite
 	if sight.Synced {
 		sight.LastWrite = sight.CreatedAt
 	}
 	record := baseline(sight)
 	record.LastWrite = written
+	record.Witnessed = sight.Managed && !sight.Synced && written.Equal(sight.CreatedAt) && now.Before(written.Add(witnessWithin))
 	return record
 }
 
@@ -191,7 +200,7 @@ func rebase(record Record, sight Sight, now time.Time) Record {
 	}
 	next.Keys = record.Keys.rebase(sight.Keys, next.ChangedAt, written)
 	next.LastWrite, next.CreatedAt = instant.Latest(next.LastWrite, record.LastWrite), record.CreatedAt
-	next.Certificates, next.FirstSight = record.Certificates, record.FirstSight
+	next.Certificates, next.FirstSight, next.Witnessed = record.Certificates, record.FirstSight, record.Witnessed
 	if next.ChangedAt.Equal(record.ChangedAt) {
 		next.Earlier = record.Earlier.Redigested(record.Fingerprint, sight.Fingerprint)
 	}

@@ -20,6 +20,8 @@ import (
 type Policy struct {
 	// Name is unique among the policies of a workload: the name of a cluster policy begins with its kind.
 	Name string
+	// CreatedAt is when the policy was created.
+	CreatedAt time.Time
 	// Cluster is true for a ClusterKickPolicy. OnlyRestrains is true if it manages nothing by itself.
 	Cluster, OnlyRestrains bool
 	// ScheduleOnly is true for a plain freeze, whose guard applies only while it holds restarts back.
@@ -82,11 +84,14 @@ type Policy struct {
 
 // Parse checks the spec of a policy and parses it. All faults are returned at once, with the path of each field. A fault in
 // a selector makes the policy select nothing. A fault in the schedule keeps it closed.
-func Parse(object v1alpha1.Policy) (Policy, field.ErrorList) {
+func Parse(object v1alpha1.Policy) (parsed Policy, faults field.ErrorList) {
 	if cluster, is := object.(*v1alpha1.ClusterKickPolicy); is {
-		return parseCluster(cluster)
+		parsed, faults = parseCluster(cluster)
+	} else {
+		parsed, faults = parseTerms(object.GetName(), object.Terms())
 	}
-	return parseTerms(object.GetName(), object.Terms())
+	parsed.CreatedAt = object.GetCreationTimestamp().Time
+	return parsed, faults
 }
 
 func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.ErrorList) {
