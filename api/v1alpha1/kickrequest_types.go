@@ -260,8 +260,8 @@ type KickRequestStatus struct {
 	// +kubebuilder:validation:MaxItems=10
 	History []RestartRecord `json:"history,omitempty"`
 
-	// adoptedAt is when KICK met the workload under policies with adoption Trust. Earlier changes restart nothing. The request stays
-	// for as long as it has this field.
+	// adoptedAt is when KICK first saw the workload under policies with adoption Trust. Content that KICK found in a source by then
+	// restarts nothing. The request stays for as long as it has this field.
 	//
 	// +optional
 	AdoptedAt *metav1.MicroTime `json:"adoptedAt,omitempty"`

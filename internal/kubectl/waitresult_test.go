@@ -43,7 +43,7 @@ func TestWaitClaimsNothingForSourcesThatKICKHasNotJudged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := &waiter{
 				cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
-				awaited: &assess.Observed{Changes: tc.changes},
+				awaited: &assess.Observed{Changes: tc.changes, FirstSights: tc.changes},
 			}
 			pod := freshness.Pod{Name: "web-1-a", ScheduledAt: noon.Add(-time.Hour), Fetches: []deps.Reference{db}}
 			seen, err := w.conclude(explain.Input{

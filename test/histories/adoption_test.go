@@ -1,13 +1,14 @@
 package histories
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-func TestAWorkloadThatTrustsAChangeIsNoCanaryForIt(t *testing.T) {
+func TestAWorkloadThatIsAdoptedAfterAChangeIsNoCanaryForIt(t *testing.T) {
 	s := newScene(t, v1alpha1.Deployment, 1)
 	s.policy(func(p *v1alpha1.KickPolicySpec) {
 		p.Adoption, p.Restart.Canary = v1alpha1.AdoptionTrust, 1
@@ -23,22 +24,48 @@ func TestAWorkloadThatTrustsAChangeIsNoCanaryForIt(t *testing.T) {
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
 
-// The Pods have the first value and are trusted to have the third. Nothing says that they have the second.
-func TestAReturnToContentFromBeforeTheAdoptionRestarts(t *testing.T) {
-	s := newScene(t, v1alpha1.Deployment, 1)
-	s.policy(func(p *v1alpha1.KickPolicySpec) { p.DryRun = true })
-	s.lead()
-	for _, value := range []string{"2", "3"} {
+func TestTrustDropsNoRestartThatWaits(t *testing.T) {
+	selecting := func(s *scene, app string) {
+		s.policy(func(p *v1alpha1.KickPolicySpec) {
+			p.Discovery.WorkloadSelector.MatchLabels = map[string]string{"app": app}
+		})
 		s.c.pass(time.Minute)
-		s.rotate(value)
 	}
-	s.c.pass(time.Minute)
-	s.policy(func(p *v1alpha1.KickPolicySpec) { p.DryRun, p.Adoption = false, v1alpha1.AdoptionTrust })
-	s.c.drop(requestAddress(s.w.key))
-	s.c.pass(time.Minute)
-	s.expectRestarts(0)
-	s.rotate("2")
-	s.c.pass(time.Hour)
-	s.expectRestarts(1)
-	s.expectCurrent()
+	deleteRequest := func(s *scene) { s.c.drop(requestAddress(s.w.key)) }
+	rotation := func(s *scene) { s.rotate("2") }
+	creation := func(s *scene) { s.c.write(mail, map[string]string{"a": contentMark}) }
+	recreate := func(s *scene) {
+		former := s.w
+		s.c.orphan(former)
+		s.w = s.c.create(former.key, former.spec, brisk)
+		s.w.takeOver(former)
+	}
+	for name, tc := range map[string]struct{ change, then func(*scene) }{
+		"the workload is recreated around its Pods":      {rotation, recreate},
+		"the request is deleted":                         {rotation, deleteRequest},
+		"the request for a new source is deleted":        {creation, deleteRequest},
+		"the workload is unselected, and selected again": {rotation, func(s *scene) { selecting(s, "other"); selecting(s, "web") }},
+	} {
+		for _, newLeader := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", new leader: ", newLeader), func(t *testing.T) {
+				s := newScene(t, v1alpha1.StatefulSet, 1)
+				s.w.respec(func(spec *workloadSpec) { spec.declared = mail })
+				s.policy(func(p *v1alpha1.KickPolicySpec) { p.Adoption, p.Suspend = v1alpha1.AdoptionTrust, true })
+				m := s.lead()
+				s.c.pass(time.Minute)
+				tc.change(s)
+				if s.c.pass(10 * time.Minute); newLeader {
+					m.stop()
+				}
+				tc.then(s)
+				if s.c.pass(time.Minute); newLeader {
+					s.lead()
+				}
+				s.policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
+				s.c.pass(time.Hour)
+				s.expectRestarts(1)
+				s.expectCurrent()
+			})
+		}
+	}
 }

@@ -72,7 +72,9 @@ func (m *machine) declare(t *rapid.T) func() {
 // The Pods are scheduled a tenth of a second after their workload is created, and all of this happens within one second.
 func TestASourceThatIsCreatedInTheSecondOfItsPods(t *testing.T) {
 	declaring := workloadSpec{replicas: 1, declared: mail}
-	deploy := func(s *scene, spec workloadSpec) { s.w = s.c.create(workloadKey{v1alpha1.Deployment, "new"}, spec, brisk) }
+	deploy := func(s *scene, spec workloadSpec) {
+		s.w = s.c.create(workloadKey{v1alpha1.Deployment, "new"}, spec, brisk)
+	}
 	late := func(s *scene, spec workloadSpec) {
 		deploy(s, spec)
 		s.c.pass(700 * time.Millisecond)

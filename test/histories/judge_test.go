@@ -130,7 +130,7 @@ func (j *judge) stored(m *manager, object client.Object) {
 // deletes checks that a manager may delete the request of a workload.
 func (j *judge) deletes(m *manager, w *workload) {
 	if d := m.decisions[w.key]; w.adopted() && d != nil && d.rules.trust() {
-		j.fail("I2: the request of %s is deleted, so its next change would be trusted too", w.key)
+		j.fail("I2: the request of %s is deleted, so a source that KICK finds later would be trusted too", w.key)
 	}
 	w.rescopedAt = j.c.now
 }

@@ -23,6 +23,8 @@ type sighting struct {
 	written, at, clock time.Time
 	// version is the content that was read, and previous the content that the manager knew before, -1 for none.
 	version, previous int
+	// mayWitness is true if the source was created within the last minute, and not written since that second.
+	mayWitness bool
 }
 
 func sourceKey(name deps.Source) sources.Key { return sources.Key{Namespace: namespace, Source: name} }
@@ -46,6 +48,7 @@ func (j *judge) reads(m *manager, at address) {
 		name: name, resourceVersion: j.c.objects[at].GetResourceVersion(), old: m.ledger.Get(sourceKey(name)),
 		written: present.written, at: j.c.now, clock: latest(m.clock.Now(), j.c.second().Add(time.Microsecond)), version: j.c.content(name).version, previous: -1,
 	}
+	s.mayWitness = !present.written.After(present.created) && s.at.Sub(present.created) < time.Minute+tolerance
 	if s.old != nil {
 		s.previous = j.c.contentAt[s.old.ResourceVersion]
 	}

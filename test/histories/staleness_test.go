@@ -64,7 +64,8 @@ func (c *cluster) targets(v view) []target {
 		if object == nil || upTo < 0 || !v.rules.admits(object.GetLabels()) {
 			continue
 		}
-		t := target{source: name, declared: name == v.spec.declared, adoption: v.adoption, assumes: v.adoption.assumes(name, c.history[name])}
+		t := target{source: name, declared: name == v.spec.declared, adoption: v.adoption}
+		t.assumes = v.adoption.assumes(name, c.history[name], c.judge.datings[name])
 		if v.rules.byKey(object.GetLabels()) {
 			t.keys = v.uses.mergedKeys(name)
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// Under adoption: Trust, the Pods count as having the content that KICK finds when it adopts their workload. The judge keeps its own
-// record of that moment, and never reads status.adoptedAt.
+// Under adoption: Trust, the Pods count as having the content that KICK found at its first read of a source, and no change that it saw
+// happen. The judge keeps its own record of the adoption, and never reads status.adoptedAt.
 
 // adoption is KICK's first look at a workload under policies with adoption: Trust. It lasts as long as the request and the trust do.
 type adoption struct {
@@ -97,7 +97,7 @@ func (j *judge) firstRead(s sighting) {
 }
 
 // assumes returns the versions of a source that older Pods may be taken to have. A manager's clock may be wrong, so there can be several.
-func (a *adoption) assumes(name deps.Source, history []change) (versions []int) {
+func (a *adoption) assumes(name deps.Source, history []change, datings []sighting) (versions []int) {
 	if a == nil {
 		return nil
 	}
@@ -105,14 +105,10 @@ func (a *adoption) assumes(name deps.Source, history []change) (versions []int) 
 		versions = append(versions, version)
 	}
 	awaited, awaits := a.awaited[name]
-	for i, made := range history {
-		delivered := awaits && i >= awaited
-		if delivered || made.at.After(a.at.Add(tolerance)) {
-			break
-		}
-		replaced := i+1 < len(history) && history[i+1].at.Before(a.at.Add(-tolerance))
-		if !replaced || a.interrupts {
-			versions = append(versions, i)
+	for _, s := range datings {
+		delivered := awaits && s.version >= awaited
+		if s.first() && !delivered && !history[s.version].at.After(a.at.Add(tolerance)) {
+			versions = append(versions, s.version)
 		}
 	}
 	return versions
@@ -127,11 +123,12 @@ func (o comparison) assumed() bool {
 	})
 }
 
-// trusted reports whether a change is older than the adoption beyond doubt, so that it must not cause a restart. A restart that KICK has
-// begun for the change may go on.
+// trusted reports whether a change is older than the adoption beyond doubt and no manager saw it happen, so that it must not cause a
+// restart. A restart that KICK has begun for the change may go on.
 func (j *judge) trusted(w *workload, t target) bool {
 	a := t.adoption
-	if a == nil || a.interrupts {
+	saw := func(s sighting) bool { return !s.first() || s.mayWitness }
+	if a == nil || a.interrupts || slices.ContainsFunc(j.datingsOf(t.source, t.version), saw) {
 		return false
 	}
 	begun := w.kicks.request == a.request && w.kicks.writtenAt.After(t.at) && !w.kicks.dates[t.source].IsZero()

@@ -116,4 +116,23 @@ var _ = Describe("Adoption on trust", func() {
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		restarted(ctx, 1, w)
 	}, NodeTimeout(patience*2))
+
+	It("keeps a waiting restart when the workload is recreated around its Pods", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source, w := secret(namespace, "db", "one"), statefulSet(namespace, "web", envFromSecret("db"))
+		again := w.DeepCopy()
+		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Adoption, p.Schedule = v1alpha1.AdoptionTrust, closedNow() }, source, w)
+		rewrite(ctx, source, "two")
+		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
+		kubectl(ctx, "delete", kubectlName(w), "-n", namespace, "--cascade=orphan")
+		create(ctx, again)
+		Eventually(func(g Gomega) {
+			found, err := requestOf(ctx, again)
+			g.Expect(err).NotTo(HaveOccurred())
+			g.Expect(found.Spec.TargetRef.UID).To(Equal(again.UID))
+			g.Expect(found.Status.Ready().Reason).To(Equal(v1alpha1.ReasonOutsideSchedule))
+		}).WithContext(ctx).Should(Succeed())
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = v1alpha1.Schedule{} })
+		restarted(ctx, 1, again)
+	}, NodeTimeout(patience*2))
 })

@@ -90,6 +90,7 @@ func newObserved() assess.Observed {
 	return assess.Observed{
 		Changes: freshness.Changes{}, FirstSights: freshness.Changes{}, Debuts: map[deps.Source]*observation.Debut{},
 		Keys: map[deps.Source]map[string]time.Time{}, Writers: map[deps.Source]string{}, LastChanges: map[deps.Source][]time.Time{},
+		FoundAt:  freshness.Changes{},
 		Returned: map[deps.Source][]observation.Span{}, Renewals: map[deps.Source][]observation.Certificate{},
 	}
 }

@@ -31,6 +31,8 @@ type Reading struct {
 	Returned []observation.Span `json:"spans,omitempty"`
 	// FirstSight is true if that change is only the date of the content that KICK found at its first read.
 	FirstSight bool `json:"firstSight,omitempty"`
+	// FoundAt is that date, whatever has changed since. It is zero if KICK saw the source being created.
+	FoundAt time.Time `json:"foundAt,omitzero"`
 }
 
 // Readings returns the readings of the sources that exist and count for a workload.
@@ -71,7 +73,9 @@ func readingOf(
 	reference.Whole = keys == nil
 	reading.Returned, reading.Debut = record.Returned(reference), record.Debut(reading.ChangedAt)
 	reading.Appeared = reading.Debut != nil && reading.Debut.Source
-	reading.FirstSight = reading.ChangedAt.Equal(record.FirstSight)
+	if !record.Witnessed {
+		reading.FirstSight, reading.FoundAt = reading.ChangedAt.Equal(record.FirstSight), record.FirstSight
+	}
 	return reading, keys
 }
 
@@ -83,6 +87,9 @@ func (r Reading) addTo(observed *assess.Observed) {
 	observed.Changes[r.Source], observed.Debuts[r.Source], observed.Returned[r.Source] = r.ChangedAt, r.Debut, r.Returned
 	if r.FirstSight {
 		observed.FirstSights[r.Source] = r.ChangedAt
+	}
+	if !r.FoundAt.IsZero() {
+		observed.FoundAt[r.Source] = r.FoundAt
 	}
 	if r.Reborn {
 		observed.Reborn = append(observed.Reborn, r.Source)

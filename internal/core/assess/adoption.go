@@ -14,7 +14,7 @@ import (
 type Adoption struct {
 	// At is when KICK first saw the workload. The request records that, and so it stays for as long as the policies have Trust.
 	At time.Time
-	// Trusted are the changes that the Pods are assumed to have.
+	// Trusted are the changes that the Pods are assumed to have. None of them is a change that KICK saw happen.
 	Trusted freshness.Changes
 }
 
@@ -33,19 +33,23 @@ func adoptionOf(s *subject) Adoption {
 		if s.Stamp != NoStamp && !at.After(covered[source]) {
 			continue // A restart delivers this change.
 		}
-		if !at.After(adoption.At) || trustsFirstRead(s, source) {
+		if trusts(s, source, !at.After(adoption.At)) {
 			adoption.Trusted[source] = at
 		}
 	}
 	return adoption
 }
 
-// trustsFirstRead reports whether the last change of a source is only the timestamp of content that KICK found there.
-func trustsFirstRead(s *subject, source deps.Source) bool {
+// trusts reports whether the last change of a source is only the timestamp of content that KICK found there.
+func trusts(s *subject, source deps.Source, beforeAdoption bool) bool {
 	known := stored.Changes(s.status.Causes).And(stored.Coverage(s.Restart).Changes)
 	switch debut := s.facts.Debuts[source]; {
+	case source.Kind == v1alpha1.SecretProviderClass:
+		return beforeAdoption // The ledger has no record of rotations.
 	case s.facts.FirstSights[source].IsZero():
 		return false
+	case beforeAdoption:
+		return true
 	case debut != nil && debut.Source:
 		return false // The source is new.
 	case !known[source].IsZero():
@@ -55,8 +59,8 @@ func trustsFirstRead(s *subject, source deps.Source) bool {
 	}
 }
 
-// adoptedAt returns when KICK first saw the workload: now, if that is not on record. If Trust is set while a request is open, the request
-// still delivers the changes that KICK has seen happen.
+// adoptedAt returns when KICK first saw the workload: now, if that is not on record. If Trust is set while a request is open, the changes
+// that it waits for count as later, so that it delivers them even if their ledger records are lost.
 func adoptedAt(s *subject) time.Time {
 	if on := s.status.AdoptedAt; on != nil {
 		return on.Time

@@ -118,6 +118,8 @@ type Observed struct {
 	LastChanges map[deps.Source][]time.Time
 	// FirstSights are the changes that KICK has not seen happen. They are only the timestamps of content that it found.
 	FirstSights freshness.Changes
+	// FoundAt holds those timestamps also for the sources that have changed since.
+	FoundAt freshness.Changes
 	// Renewals are the certificates that each source has held.
 	Renewals map[deps.Source][]observation.Certificate
 	// Keys are the change times of the consumed keys, for sources with granularity Key.

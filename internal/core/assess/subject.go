@@ -85,7 +85,7 @@ func (s *subject) evidence() freshness.Evidence {
 	facts := s.facts
 	evidence := freshness.Evidence{
 		Snapshot: facts.Snapshot, CreatedAt: facts.CreatedAt, Rollout: s.Rollout, Debuts: facts.Debuts, Returned: facts.Returned,
-		TrustedUntil: s.Adoption.At, Settled: s.Stage.Ended() && len(s.reopening()) == 0,
+		Trusted: s.facts.FoundAt.Until(s.Adoption.At), Settled: s.Stage.Ended() && len(s.reopening()) == 0,
 	}
 	if !s.Rollout.Evicts { // The order concerns a write of the template, and a Rollout may run Pods of other templates.
 		evidence.Preceding = facts.Preceding

@@ -44,6 +44,11 @@ func (c Changes) After(bound time.Time) Changes {
 	return c.filter(func(_ deps.Source, at time.Time) bool { return at.After(bound) })
 }
 
+// Until returns the changes no later than the bound.
+func (c Changes) Until(bound time.Time) Changes {
+	return c.filter(func(_ deps.Source, at time.Time) bool { return !at.After(bound) })
+}
+
 func (c Changes) filter(keep func(deps.Source, time.Time) bool) Changes {
 	kept := Changes{}
 	for source, at := range c {

@@ -40,8 +40,8 @@ type Evidence struct {
 	// Settled is true if KICK checked the changes when they came and no restart is open for them. The order within a second is no longer
 	// known, so a Pod that was scheduled in the second of a change counts as up to date.
 	Settled bool
-	// TrustedUntil is the time up to which the policies assume that the Pods have all content, zero for none.
-	TrustedUntil time.Time
+	// Trusted holds the timestamps of the content that KICK found in sources, where the policies assume that the Pods have it.
+	Trusted Changes
 }
 
 // Check compares changes with the Pods and the template of a workload. A source may be in several sets, at different times.
@@ -152,11 +152,12 @@ func (e *Evidence) revisionRecreated() bool {
 // the last change on record reaches back to all older Pods, so content can return any number of times although the ledger forgets.
 func (e *Evidence) returned(source deps.Source) []observation.Span {
 	spans := slices.Clone(e.Returned[source])
+	found, trusts := e.Trusted[source]
 	for i, span := range spans {
 		inTemplate := e.Stamped.covers(source, span.Since) || e.revisedAfter(source, span.Since)
 		stampedLast := span.Since.Equal(e.Stamped.Changes[source]) && e.allOfRevision()
 		confirmedLast := span.Since.Equal(e.Confirmed.Changes[source]) && !e.Rollout.Partial
-		trusted := !span.Since.After(e.TrustedUntil) && span.Until.After(e.TrustedUntil)
+		trusted := trusts && !span.Since.After(found)
 		switch {
 		case trusted, stampedLast, confirmedLast:
 			spans[i].Since = time.Time{}

@@ -23,7 +23,7 @@ const (
 	ByEviction Proof = "Eviction"
 	// ByPods: no Pod has the ground Older.
 	ByPods Proof = "Pods"
-	// ByTrust: the policies assume that the Pods have the change, because KICK first saw the workload or the source after it.
+	// ByTrust: the policies assume that the Pods have the change, because KICK did not see it happen.
 	ByTrust Proof = "Trust"
 )
 

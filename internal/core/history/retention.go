@@ -36,7 +36,7 @@ func (m Move) Retain(ttl, historyTTL time.Duration) (Fate, time.Time) {
 	case m.Assessment.Situation == assess.Failed:
 		return Keep, m.Now.Add(ttl)
 	case !m.Assessment.Adoption.At.IsZero() && stored.StageOf(m.Before) != stored.Failed:
-		return Keep, time.Time{} // Without it KICK would meet the workload anew, and trust the next change too.
+		return Keep, time.Time{} // Without it KICK would adopt the workload again, and trust sources that were created meanwhile.
 	case !m.Assessment.Adoption.At.IsZero():
 		return Acquit, time.Time{}
 	case len(m.Before.History) == 0 && m.made() == nil, !m.Now.Before(ended.Add(historyTTL)):

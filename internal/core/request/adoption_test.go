@@ -22,13 +22,15 @@ func (w *world) trust(others ...v1alpha1.Policy) {
 // Each story begins with a Pod that is older than the date of its Secret.
 func TestTrustSparesOnlyWhatKICKDidNotSeeHappen(t *testing.T) {
 	const spared, restarted = "NoLongerRequired/AlreadyFresh", "Executing/Stamping"
+	found := func(w *world) { w.facts.FirstSights, w.facts.FoundAt = w.facts.Changes, w.facts.Changes }
 	met := func(w *world) {
+		found(w)
 		w.trust()
 		w.decide()
 		w.pass(60)
 	}
-	changes := func(w *world) { w.facts.Changes = freshness.Changes{db: w.now} }
-	found := func(w *world) { w.facts.FirstSights = w.facts.Changes }
+	changes := func(w *world) { w.facts.Changes, w.facts.FirstSights = freshness.Changes{db: w.now}, nil }
+	deleted := func(w *world) { w.status = v1alpha1.KickRequestStatus{}; w.pass(60) }
 	waits := func(w *world) {
 		w.manage(true)
 		w.decide()
@@ -47,7 +49,9 @@ func TestTrustSparesOnlyWhatKICKDidNotSeeHappen(t *testing.T) {
 		story []func(*world)
 		want  string
 	}{
-		"the first meeting":                         {[]func(*world){trusts}, spared},
+		"the first meeting":                         {[]func(*world){found, trusts}, spared},
+		"a change that KICK saw before that":        {[]func(*world){trusts}, restarted},
+		"a change whose request is deleted":         {[]func(*world){met, changes, deleted}, restarted},
 		"a later change":                            {[]func(*world){met, changes}, restarted},
 		"a source that comes later":                 {[]func(*world){met, changes, found}, spared},
 		"a marked source at the first meeting":      {[]func(*world){honors("search"), found}, spared},
@@ -61,12 +65,16 @@ func TestTrustSparesOnlyWhatKICKDidNotSeeHappen(t *testing.T) {
 			w.pods[0].Runs = freshness.Runs{"app": {Present: at(2)}}
 			w.facts.Returned = map[deps.Source][]observation.Span{db: {{Since: at(60), Until: at(100)}}}
 		}}, spared},
-		"a change while no policy applied":     {[]func(*world){met, func(w *world) { w.facts.Scope = policy.Scope{}; w.decide() }, changes, trusts}, spared},
+		"a return to content that KICK saw come": {[]func(*world){trusts, func(w *world) {
+			w.pods[0].Runs, w.facts.FoundAt = freshness.Runs{"app": {Present: at(2)}}, freshness.Changes{db: at(-10)}
+			w.facts.Returned = map[deps.Source][]observation.Span{db: {{Since: at(20), Until: at(40)}}}
+		}}, restarted},
+		"a change while no policy applied":     {[]func(*world){met, func(w *world) { w.facts.Scope = policy.Scope{}; w.decide() }, changes, trusts}, restarted},
 		"a first sight that already waits":     {[]func(*world){found, waits, trusts}, spared},
 		"a change that already waits":          {[]func(*world){waits, trusts}, restarted},
 		"a waiting change whose record is new": {[]func(*world){waits, trusts, func(w *world) { w.facts.Missing = []string{"x"}; w.decide(); w.facts.Missing = nil }, found}, restarted},
-		"a policy that does not trust":         {[]func(*world){func(w *world) { w.trust(&v1alpha1.KickPolicy{}) }}, restarted},
-		"a policy that only restrains":         {[]func(*world){func(w *world) { w.trust(&v1alpha1.ClusterKickPolicy{}) }}, spared},
+		"a policy that does not trust":         {[]func(*world){found, func(w *world) { w.trust(&v1alpha1.KickPolicy{}) }}, restarted},
+		"a policy that only restrains":         {[]func(*world){found, func(w *world) { w.trust(&v1alpha1.ClusterKickPolicy{}) }}, spared},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

@@ -65,6 +65,8 @@ func situation(edits ...func(*explain.Input)) explain.Input {
 	return in
 }
 
+func firstRead(in *explain.Input) { in.Facts.FirstSights = in.Facts.Changes }
+
 func manage(specs ...v1alpha1.KickPolicySpec) func(*explain.Input) {
 	return func(in *explain.Input) {
 		var policies []policy.Policy
@@ -136,7 +138,7 @@ var situations = map[string]struct {
 			{Source: deps.Source{Kind: v1alpha1.Secret, Name: "mesh"}}, {Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}},
 		}, in.Facts.References...)
 	}), explain.ActionNothing, "only the Pods name it"},
-	"trusted": {situation(manage(v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}), asked), explain.ActionNothing, "adoption: Trust"},
+	"trusted": {situation(manage(v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}), firstRead, asked), explain.ActionNothing, "adoption: Trust"},
 	"fresh-but-left-out": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		delete(in.Facts.Changes, config)

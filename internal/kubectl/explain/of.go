@@ -228,7 +228,7 @@ func proofText(line *freshness.Line) string {
 	case freshness.ByEviction:
 		return "carried: no Pod is older than spec.restartAt, which is " + stamp(line.Bound)
 	case freshness.ByTrust:
-		return "taken as carried: the policies have adoption: Trust, and KICK met the workload or the source later"
+		return "taken as carried: the policies have adoption: Trust, and KICK did not see this content change"
 	case freshness.ByPods:
 		if line.Kind == v1alpha1.SecretProviderClass {
 			return "carried: no Pod's status shows a rotation since its containers started"

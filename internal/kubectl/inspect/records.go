@@ -83,6 +83,9 @@ func (r *records) recordFromRequest(name source.Key) *observation.Record {
 		return nil
 	}
 	record := &observation.Record{ChangedAt: latest}
+	if latest.Nanosecond() == 0 { // Only first reads have whole seconds.
+		record.FirstSight = latest
+	}
 	if metadata := r.written[name.Source]; metadata != nil {
 		record.ResourceVersion = metadata.ResourceVersion
 	}
