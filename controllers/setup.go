@@ -151,7 +151,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	c.connectRollouts(argoRollouts)
 	budgets.Changed = c.restarts.WakeUnder
 	owners.Wanted = c.policies.WantedProviders
-	owners.Changed = func(_ context.Context, keys []workload.Key) { c.restarts.Wake(keys...) }
+	owners.Changed = c.restarts.WakeOwned
 	owners.ChangedUnlisted = c.restarts.WakeWaitingForOwners
 	owners.Turned = func(ctx context.Context) {
 		c.restarts.WakeWaitingForOwners(ctx)

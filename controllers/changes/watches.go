@@ -61,8 +61,17 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 }
 
 func (c *Controller) consumedBy(ctx context.Context, object client.Object) ([]source.Key, error) {
-	w, _ := workload.Of(object)
-	return c.sourcesOf(ctx, w)
+	shown, _ := workload.Of(object)
+	w, err := c.Scopes.Workloads.Joined(ctx, shown)
+	if err != nil {
+		return nil, err
+	}
+	primary, err := c.Scopes.Workloads.Primary(ctx, w.Key)
+	if primary == nil {
+		keys, failure := c.sourcesOf(ctx, w)
+		return keys, errors.Join(err, failure)
+	}
+	return c.sourcesOf(ctx, w, primary)
 }
 
 func (c *Controller) consumedInReachOf(ctx context.Context, object client.Object) ([]source.Key, error) {

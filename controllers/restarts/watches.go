@@ -60,7 +60,7 @@ const stepBatch = 5 * time.Second
 
 // workloadRule queues a workload when it changes. Most updates concern a rollout, which can wait for the restarts that are due.
 func (c *Controller) workloadRule() rule {
-	return rule{Keys: itself, Matters: queue.Written, Seen: c.sawWorkload, Updates: func(before, after client.Object) priorityqueue.AddOpts {
+	return rule{Keys: c.itself, Matters: queue.Written, Seen: c.sawWorkload, Updates: func(before, after client.Object) priorityqueue.AddOpts {
 		options := priorityqueue.AddOpts{Priority: new(handler.LowPriority)}
 		if c.isStep(before, after) {
 			options.After = stepBatch
@@ -84,13 +84,37 @@ func (c *Controller) isStep(before, after client.Object) bool {
 	}
 }
 
-// itself includes the workload whose template this one runs, which KICK must not restart meanwhile.
-func itself(_ context.Context, object client.Object) ([]workload.Key, error) {
+// itself includes the workload whose template this one runs, which KICK must not restart meanwhile, and its own Flagger primary.
+func (c *Controller) itself(ctx context.Context, object client.Object) ([]workload.Key, error) {
 	w, _ := workload.Of(object)
 	if lender, has := w.Lender(); has {
 		return []workload.Key{w.Key, lender}, nil
 	}
-	return []workload.Key{w.Key}, nil
+	return c.andPrimaries(ctx, w.Key)
+}
+
+// andPrimaries adds the Flagger primaries of some workloads, because a primary has the declarations and the owner of its target.
+func (c *Controller) andPrimaries(ctx context.Context, targets ...workload.Key) ([]workload.Key, error) {
+	keys := slices.Clone(targets)
+	for _, target := range targets {
+		primary, err := c.workloads.Primary(ctx, target)
+		if err != nil {
+			return keys, err
+		}
+		if primary != nil {
+			keys = append(keys, primary.Key)
+		}
+	}
+	return keys, nil
+}
+
+// WakeOwned queues the workloads that an object of Argo CD or Flux lists.
+func (c *Controller) WakeOwned(ctx context.Context, listed []workload.Key) {
+	keys, err := c.andPrimaries(ctx, listed...)
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "find the Flagger primaries of an owner's workloads")
+	}
+	c.Wake(keys...)
 }
 
 func targetOf(_ context.Context, object client.Object) ([]workload.Key, error) {

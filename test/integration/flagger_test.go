@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
 )
 
 // flaggerPair is the target web, which is being analysed, and its primary. Flagger tracks the Secret db, so the primary consumes a copy.
@@ -79,6 +80,47 @@ var _ = Describe("A Flagger Canary", func() {
 		restarted(ctx, 0, target)
 		Expect(k8s.Patch(ctx, copyOf(target), restartPatch("by hand"))).To(
 			MatchError(HaveSuffix("kubectl kick restart deployment/web-primary -n " + namespace)))
+	}, NodeTimeout(patience*3))
+
+	It("gives its primary the declarations of the target", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		target, primary := flaggerPair(ctx, namespace)
+		licence := secret(namespace, "licence", "1")
+		adopted(ctx, namespace, licence, target, primary)
+		nextSecond()
+		rewrite(ctx, licence, "2")
+		annotateByHand(ctx, target, "deployment", deps.ExtraSources+"=secret/licence,secret/db")
+		restarted(ctx, 1, primary)
+		Expect(shows(ctx, "explain", kubectlName(primary), "-n", namespace)).To(And(
+			MatchRegexp(`Secret/licence .* yes `), Not(ContainSubstring("Secret/db "))))
+
+		By("waiting for a rotation")
+		rewrite(ctx, licence, "3")
+		shows(ctx, "wait", kubectlName(primary), "-n", namespace)
+		Expect(revisions(ctx, primary)).To(Equal(3))
+		restarted(ctx, 0, target)
+	}, NodeTimeout(patience*3))
+
+	It("gives its primary the annotations of Reloader and the GitOps owner of the target", func(ctx SpecContext) {
+		installGitOps(ctx, fluxKinds...)
+		namespace := newNamespace(ctx)
+		target, primary := flaggerPair(ctx, namespace)
+		licence := secret(namespace, "licence", "1")
+		create(ctx, licence, withAnnotations(target, reloaderSecrets, "lic.*,db"), primary)
+		rolledOut(ctx, target, primary)
+		flux := fluxOwner(ctx, kustomizations, newNamespace(ctx), target)
+		change(ctx, flux, having(true, "spec", "suspend"))
+		policy := gated(namespace, v1alpha1.ProviderFlux)
+		policy.Spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
+		create(ctx, policy)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, primary)
+		rewrite(ctx, secret(namespace, "db", ""), "2")
+		rewrite(ctx, licence, "2")
+		Expect(waits(ctx, primary, forSync, v1alpha1.ReasonOwnerSuspended).Status.Causes).To(ConsistOf(HaveField("Name", "licence")))
+		Expect(shows(ctx, "explain", kubectlName(primary), "-n", namespace)).To(ContainSubstring("spec.suspend"))
+		change(ctx, flux, having(false, "spec", "suspend"))
+		report(ctx, flux, ready(target))
+		restarted(ctx, 1, primary)
 	}, NodeTimeout(patience*3))
 
 	It("gets warnings if a policy selects the target alone", func(ctx SpecContext) {

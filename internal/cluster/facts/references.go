@@ -28,7 +28,7 @@ func (s *Scopes) References(ctx context.Context, w *workload.Workload, scope pol
 		}
 		listed = append(listed, slices.DeleteFunc(all, func(name deps.Source) bool { return !scope.Lists(name) })...)
 	}
-	return deps.With(w.References(), deps.Foreign, listed...), nil
+	return deps.With(w.References(), deps.Foreign, slices.DeleteFunc(listed, w.ReadsCopyOf)...), nil
 }
 
 // Consumers returns the workloads for which the changes of a source count.

@@ -82,6 +82,7 @@ func (r *Reader) Start(ctx context.Context) error { return r.watcher.Start(ctx) 
 // Facts returns what the caches know about the owners of a workload. Right after the start it waits a while for them.
 func (r *Reader) Facts(ctx context.Context, w *workload.Workload, providers []v1alpha1.GitOpsProvider) gitops.Facts {
 	r.watches.settle(ctx, providers)
+	w = w.Deployed()
 	facts := gitops.Facts{Workload: gitops.Workload{
 		Kind: w.Key.Kind, Namespace: w.Key.Namespace, Name: w.Key.Name, Labels: w.Labels(), Annotations: w.Object().GetAnnotations(),
 	}}

@@ -57,7 +57,11 @@ func get(ctx context.Context, store Store, rollouts Rollouts, key Key) (*Workloa
 	case !Known(key.Kind):
 		return nil, fmt.Errorf("get workload %s: unknown kind", key)
 	case BuiltIn(key.Kind):
-		return store.Get(ctx, key)
+		w, err := store.Get(ctx, key)
+		if err != nil {
+			return nil, err
+		}
+		return join(ctx, store, w)
 	default:
 		return ofRollout(rollouts.Get(ctx, key))
 	}
@@ -107,6 +111,9 @@ func (c *Client) find(ctx context.Context, namespace, term string) ([]*Workload,
 func (c *Client) list(ctx context.Context, namespace, term string) ([]*Workload, error) {
 	workloads, err := c.store().List(ctx, namespace, term)
 	if err != nil {
+		return nil, err
+	}
+	if workloads, err = c.withPrimaries(ctx, workloads, term); err != nil {
 		return nil, err
 	}
 	rollouts, err := c.rollouts().In(ctx, namespace)

@@ -18,7 +18,7 @@ import (
 func (w *Workload) Described() policy.Workload {
 	return policy.Workload{
 		Namespace: w.Key.Namespace, Kind: w.Key.Kind, Labels: w.Labels(), Owners: w.object.GetOwnerReferences(),
-		Annotations: w.object.GetAnnotations(), PodAnnotations: w.TemplateAnnotations(),
+		Annotations: w.annotations(), PodAnnotations: w.TemplateAnnotations(),
 	}
 }
 

@@ -11,7 +11,8 @@ import (
 
 // References are the sources that the Pod template consumes, and those that the workload declares.
 func (w *Workload) References() []deps.Reference {
-	return deps.With(slices.Clone(w.template.references), deps.Declared, deps.Declarations(w.object.GetAnnotations())...)
+	declared := slices.DeleteFunc(deps.Declarations(w.annotations()), w.ReadsCopyOf)
+	return deps.With(slices.Clone(w.template.references), deps.Declared, declared...)
 }
 
 // Classes are the SecretProviderClasses that the Pod template mounts, sorted by name.
@@ -61,7 +62,7 @@ func (c *Client) Listers(ctx context.Context, namespace string, source deps.Sour
 		return nil, err
 	}
 	matching, err := c.spelling(ctx, namespace, deps.Source{Kind: source.Kind, Name: anyName})
-	return Union(spelling, matching), err
+	return slices.DeleteFunc(Union(spelling, matching), func(w *Workload) bool { return w.ReadsCopyOf(source) }), err
 }
 
 // Spelled reports whether the annotation of another tool spells out the name of a source, from the cache.

@@ -55,6 +55,8 @@ type Workload struct {
 	updateRevision string
 	// workloadRef names the Deployment whose template an Argo Rollout runs.
 	workloadRef string
+	// target is the workload of which this one is the Flagger primary, nil for none. Only a Client sets it.
+	target *Workload
 	// updated is true if a Deployment counts Pods of its current template.
 	updated bool
 	// stampHeld is true if a writer other than KICK has set the stamp, or has it in a manifest.

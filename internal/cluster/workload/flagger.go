@@ -1,0 +1,137 @@
+package workload
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/foreign"
+)
+
+// Flagger serves from a copy of its target, the primary, and replaces that copy's metadata at each promotion. People and GitOps tools
+// write only the target. So a Client returns each primary joined with its target, whose declarations and owner then count for it.
+
+// primarySuffix ends the names of the copies that Flagger makes of its target and of the sources that it tracks.
+const primarySuffix = "-primary"
+
+// targetKey names the target of a Flagger primary. It reports false for any other workload.
+func (w *Workload) targetKey() (Key, bool) {
+	name, copied := strings.CutSuffix(w.Key.Name, primarySuffix)
+	owner := metav1.GetControllerOfNoCopy(w.object)
+	ofFlagger := owner != nil && owner.Kind == "Canary" && strings.HasPrefix(owner.APIVersion, "flagger.app/")
+	return Key{Namespace: w.Key.Namespace, Kind: w.Key.Kind, Name: name}, copied && ofFlagger
+}
+
+// Primary returns the Flagger primary of a workload from the cache, nil for none.
+func (c *Client) Primary(ctx context.Context, target Key) (*Workload, error) {
+	if target.Kind != v1alpha1.Deployment && target.Kind != v1alpha1.DaemonSet {
+		return nil, nil
+	}
+	target.Name += primarySuffix
+	primary, err := c.Cached(ctx, target)
+	if primary == nil {
+		return nil, err
+	}
+	if _, isPrimary := primary.targetKey(); !isPrimary {
+		return nil, nil
+	}
+	return primary, nil
+}
+
+// Joined returns a workload from a watch as the client would return it.
+func (c *Client) Joined(ctx context.Context, w *Workload) (*Workload, error) {
+	return join(ctx, c.store(), w)
+}
+
+// join gives a primary its target. It returns any other workload as it is, also nil.
+func join(ctx context.Context, store Store, w *Workload) (*Workload, error) {
+	if w == nil {
+		return nil, nil
+	}
+	key, isPrimary := w.targetKey()
+	if !isPrimary {
+		return w, nil
+	}
+	target, err := store.Get(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	joined := *w
+	joined.target = target
+	return &joined, nil
+}
+
+// withPrimaries joins the workloads that a store has found for a term, and adds the primaries that have the term only by their targets.
+func (c *Client) withPrimaries(ctx context.Context, found []*Workload, term string) (workloads []*Workload, err error) {
+	var primaries []*Workload
+	for i, w := range found {
+		if found[i], err = c.Joined(ctx, w); err != nil {
+			return nil, err
+		}
+		if term == "" || !w.declares() {
+			continue
+		}
+		primary, err := c.Primary(ctx, w.Key)
+		if err != nil {
+			return nil, err
+		}
+		if primary != nil && slices.Contains(primary.Terms(), term) {
+			primaries = append(primaries, primary)
+		}
+	}
+	return Union(found, primaries), nil
+}
+
+// Deployed is the workload that a GitOps tool knows: the target of a Flagger primary, or else the workload itself.
+func (w *Workload) Deployed() *Workload {
+	if w.target != nil {
+		return w.target
+	}
+	return w
+}
+
+// ReadsCopyOf reports whether a primary reads Flagger's copy in the place of a source. Changes of that source arrive by a promotion.
+func (w *Workload) ReadsCopyOf(source deps.Source) bool {
+	consumes := func(name string) bool {
+		return slices.ContainsFunc(w.template.references, func(r deps.Reference) bool { return r.Kind == source.Kind && r.Name == name })
+	}
+	return w.target != nil && consumes(source.Name+primarySuffix) && !consumes(source.Name)
+}
+
+// namesSources reports whether an annotation of a workload tells KICK, Reloader or Wave which sources count.
+func namesSources(annotation string) bool {
+	return deps.MeantAsDeclaration(annotation) || foreign.Instructs(annotation) || strings.HasPrefix(annotation, foreign.WavePrefix)
+}
+
+func (w *Workload) declares() bool {
+	for name := range w.object.GetAnnotations() {
+		if namesSources(name) {
+			return true
+		}
+	}
+	return false
+}
+
+// annotations returns those of the workload. A primary also has those of its target that name sources, and the declarations of both.
+func (w *Workload) annotations() map[string]string {
+	own := w.object.GetAnnotations()
+	if w.target == nil || !w.target.declares() {
+		return own
+	}
+	all := map[string]string{}
+	maps.Copy(all, own)
+	for name, value := range w.target.object.GetAnnotations() {
+		switch differs := own[name] != "" && own[name] != value; {
+		case name == deps.ExtraSources && differs:
+			all[name] = value + "," + own[name]
+		case namesSources(name):
+			all[name] = value
+		}
+	}
+	return all
+}
