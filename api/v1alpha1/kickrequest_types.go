@@ -246,6 +246,11 @@ type KickRequestStatus struct {
 	// +optional
 	Waited *Wait `json:"waited,omitempty"`
 
+	// waitReported is true once the event KickDelayed has told the workload that its next restart waits for more than three minutes.
+	//
+	// +optional
+	WaitReported bool `json:"waitReported,omitempty"`
+
 	// wishes lists the last ten restarts by hand that the next restart serves, oldest first. spec.manual holds only the newest.
 	//
 	// +optional

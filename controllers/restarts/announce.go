@@ -22,6 +22,9 @@ func (p *pass) announce(ctx context.Context, old, stored *v1alpha1.KickRequest, 
 		p.Metrics.Restarted(target.Key.Kind, report.OutcomeStamped)
 		p.Events.Kicked(target.Object(), restarted)
 	}
+	if stored.Status.WaitReported && !old.Status.WaitReported {
+		p.Events.Delayed(target.Object(), stored)
+	}
 	logEnd(ctx, old.Status.History, stored.Status.History)
 	before := meta.FindStatusCondition(old.Status.Conditions, v1alpha1.ConditionReady)
 	after := meta.FindStatusCondition(stored.Status.Conditions, v1alpha1.ConditionReady)

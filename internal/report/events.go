@@ -3,10 +3,12 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/tools/events"
 
@@ -20,6 +22,7 @@ const (
 	EventKickSucceeded  = "KickSucceeded"
 	EventKickNotNeeded  = "KickNotRequired"
 	EventKickWaiting    = "KickWaiting"
+	EventKickDelayed    = "KickDelayed"
 	EventKickFailed     = "KickFailed"
 	EventKickBlocked    = "KickBlocked"
 	EventStampRemoved   = "StampRemoved"
@@ -32,7 +35,7 @@ const (
 	maxSourcesInMessage = 4
 )
 
-// Events emits Kubernetes events. Restarts and their results appear on the workload, and waits on the request.
+// Events emits Kubernetes events. Restarts, their results and long waits appear on the workload, and each wait on the request.
 type Events struct {
 	Recorder events.EventRecorder
 }
@@ -84,6 +87,20 @@ func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickReq
 	default:
 		e.Recorder.Eventf(request, workload, severity, EventKickWaiting, actionEvaluate, "%s", note(reason, message))
 	}
+}
+
+// Delayed says why the restart of a workload waits long, and until when.
+func (e *Events) Delayed(workload runtime.Object, request *v1alpha1.KickRequest) {
+	status, end := &request.Status, "with no fixed end"
+	if gate := status.Gate; gate != nil && gate.RequeueAt+gate.EndsAt != "" {
+		end = "until " + cmp.Or(gate.RequeueAt, gate.EndsAt)
+	}
+	severity, ready := severityOf(meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)), status.Ready()
+	target := strings.ToLower(string(request.Spec.TargetRef.Kind)) + "/" + request.Spec.TargetRef.Name
+	advice := fmt.Sprintf("; see kubectl kick explain -n %s %s", request.Namespace, target)
+	e.Recorder.Eventf(workload, request, severity, EventKickDelayed, actionEvaluate, "%s", note(
+		fmt.Sprintf("the restart because of %s waits %s", sourceList(status.Causes, status.CausesOmitted), end),
+		ready.Reason, ready.Message+advice))
 }
 
 // DryRun says what would have been restarted, and because of which changes.

@@ -35,6 +35,8 @@ type judge struct {
 	onRecord map[string]bool
 	// canaries holds the first workload to be stamped with each change. It is nil in histories that do not check canaries.
 	canaries map[int64]*workload
+	// events holds the reason of each event.
+	events []string
 	// tale is what has happened, and failure the first broken promise.
 	tale    []func() string
 	failure string
@@ -136,7 +138,8 @@ func (j *judge) deletes(m *manager, w *workload) {
 }
 
 // Eventf implements events.EventRecorder.
-func (j *judge) Eventf(_, _ runtime.Object, _, _, _, note string, args ...any) {
+func (j *judge) Eventf(_, _ runtime.Object, _, reason, _, note string, args ...any) {
+	j.events = append(j.events, reason)
 	if text := fmt.Sprintf(note, args...); strings.Contains(text, contentMark) {
 		j.fail("I7: an event shows content of a source: %s", text)
 	}

@@ -2,6 +2,7 @@ package histories
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -77,5 +78,25 @@ func TestALateWriteOfAFormerLeaderRestartsNothing(t *testing.T) {
 			s.expectPhase(v1alpha1.PhaseSucceeded)
 			s.expectCurrent()
 		})
+	}
+}
+
+func TestALongWaitHasOneEventWhoeverLeads(t *testing.T) {
+	for wait, want := range map[time.Duration]int{2 * time.Minute: 0, 10 * time.Minute: 1} {
+		s := newScene(t, v1alpha1.Deployment, 1)
+		s.policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = true })
+		s.rotate("2")
+		for range wait / (2 * time.Minute) {
+			m := s.lead()
+			s.c.pass(2 * time.Minute)
+			m.stop()
+		}
+		s.lead()
+		s.policy(func(p *v1alpha1.KickPolicySpec) { p.Suspend = false })
+		s.c.pass(time.Hour)
+		s.expectRestarts(1)
+		if got := slices.DeleteFunc(s.j.events, func(reason string) bool { return reason != "KickDelayed" }); len(got) != want {
+			t.Errorf("%d events for a wait of %s, want %d", len(got), wait, want)
+		}
 	}
 }

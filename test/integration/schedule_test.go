@@ -42,6 +42,23 @@ func opens(ctx SpecContext, namespace string, from time.Time) {
 }
 
 var _ = Describe("A schedule", startsFirst, func() {
+	It("tells the workload once of a long wait, with its reason and end", func(ctx SpecContext) {
+		namespace, source, w := adoptedWeb(ctx)
+		opening := time.Now().UTC().Add(2 * time.Hour).Truncate(time.Minute)
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) {
+			p.Spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowAllow, Cron: at(opening), Duration: "1h"})
+		})
+		opens(ctx, namespace, opening)
+		rewrite(ctx, source, "2")
+		Eventually(func() string { return kubectl(ctx, "describe", "deployment/web", "-n", namespace) }).WithContext(ctx).Should(
+			MatchRegexp("KickDelayed .* Secret db waits until %s: OutsideSchedule", opening.Format(time.RFC3339)))
+		rewrite(ctx, source, "3")
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
+		blocked(ctx, v1alpha1.ReasonPolicySuspended, w)
+		barrier(ctx, namespace)
+		Expect(eventsOn(ctx, namespace, "KickDelayed")).To(HaveLen(1))
+	}, NodeTimeout(patience*2))
+
 	It("holds a change until its window opens, with nothing else to wake KICK", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		opening := time.Now().UTC().Add(90 * time.Second).Truncate(time.Minute)

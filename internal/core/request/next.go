@@ -89,7 +89,7 @@ func (d decision) step() Step {
 	} else {
 		d.move(step.Stamp != "").Enter(&step.Status)
 	}
-	return step
+	return d.markLongWait(step)
 }
 
 // act maps each situation to its action.

@@ -1,0 +1,39 @@
+package request
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// longWait is the length from which a wait is worth an event on the workload.
+const longWait = 3 * time.Minute
+
+// markLongWait sets waitReported once in the wait for a restart: at once if the wait is known to end late, and otherwise when it has become
+// long. The event follows the write that sets the mark, so no later leader repeats it. A short wait costs nothing.
+func (d decision) markLongWait(step Step) Step {
+	status := &step.Status
+	stage := stored.StageOf(status)
+	if stage >= stored.RollingOut {
+		status.WaitReported = false
+	}
+	waits := stage.Waiting() || stage == stored.Refused
+	if !waits || status.WaitReported || status.Ready().Reason == v1alpha1.ReasonDryRun {
+		return step
+	}
+	longAt := d.now.Add(longWait)
+	if status.Waited != nil { // It is nil during the quiet period.
+		longAt = status.Waited.Since.Add(longWait)
+	}
+	endsLate := status.Gate != nil && stored.TimeOf(cmp.Or(status.Gate.RequeueAt, status.Gate.EndsAt)).After(longAt)
+	switch {
+	case endsLate, !d.now.Before(longAt):
+		status.WaitReported = len(d.Review().Lacked) > 0 // A slow deploy of up-to-date Pods delays no restart.
+	case status.Waited != nil:
+		step.RecheckAt = instant.Earliest(step.RecheckAt, longAt)
+	}
+	return step
+}
