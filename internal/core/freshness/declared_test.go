@@ -22,7 +22,7 @@ func TestEveryContainerReadsADeclaredSourceAtItsStart(t *testing.T) {
 	}{
 		"an older Pod lacks the change":              {licence, freshness.Evidence{}, requiring().runs("app", 1), freshness.Older},
 		"a younger Pod has it":                       {licence, freshness.Evidence{}, requiring().scheduled(20, ownsDate), freshness.Younger},
-		"another container may not have waited":      {db, created, requiring(), freshness.Older},
+		"another container may not have waited":      {db, created, requiring().runs("log", 20), freshness.Older},
 		"all have run since before the content left": {licence, returned, two().runs("log", 2), freshness.Undisturbed},
 		"one started while the content was away":     {licence, returned, two().runs("log", 15), freshness.Older},
 		"one is not reported":                        {licence, returned, two(), freshness.Older},
@@ -52,9 +52,9 @@ func TestASourceThatIsCreatedInTheSecondOfAPodIsInDoubt(t *testing.T) {
 		"the Pod is of the next second":       {licence, true, true, requiring().scheduled(21, ownsDate), freshness.Younger},
 		"it is optional":                      {db, false, true, requiring().mounting(true).scheduled(20, ownsDate), freshness.Older},
 		"it is required":                      {db, false, true, requiring().scheduled(20, ownsDate), freshness.Awaited},
-		"it is declared and a volume's":       {db, true, true, requiring().mounting(false).scheduled(20, ownsDate), freshness.Awaited},
+		"it is declared and a volume's":       {db, true, true, requiring().mounting(false).runs("log", 21).scheduled(20, ownsDate), freshness.Awaited},
 		"it is declared and all require it":   {db, true, true, requiring().reading("log", "k", false).scheduled(20, ownsDate), freshness.Awaited},
-		"it is declared and one does without": {db, true, true, requiring().scheduled(20, ownsDate), freshness.Older},
+		"it is declared and one does without": {db, true, true, requiring().runs("log", 20).scheduled(20, ownsDate), freshness.Older},
 	} {
 		pod, _ := freshness.PodOf(tc.pod.Pod)
 		known := freshness.Evidence{Debuts: map[deps.Source]*observation.Debut{tc.source: {Source: true, Witnessed: tc.witnessed}}}
