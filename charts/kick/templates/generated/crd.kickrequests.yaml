@@ -206,8 +206,8 @@ spec:
             properties:
               adoptedAt:
                 description: |-
-                  adoptedAt is when KICK met the workload under policies with adoption Trust. Earlier changes restart nothing. The request stays
-                  for as long as it has this field.
+                  adoptedAt is when KICK first saw the workload under policies with adoption Trust. Content that KICK found in a source by then
+                  restarts nothing. The request stays for as long as it has this field.
                 format: date-time
                 type: string
               argoRelease:
@@ -1147,6 +1147,10 @@ spec:
                 - madeAt
                 - revision
                 type: object
+              waitReported:
+                description: waitReported is true once the event KickDelayed has told
+                  the workload that its next restart waits for more than three minutes.
+                type: boolean
               waited:
                 description: waited says what has held the next restart back so far.
                 properties:
