@@ -194,6 +194,7 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 		pod := types.NamespacedName{Namespace: key.Namespace, Name: step.Departing}
 		p.Departures.Await(ctx, pod, p.gathering.PodsVersion(), func() { p.Wake(key) })
 	}
+	step.RecheckAt = instant.Earliest(step.RecheckAt, step.ReportAt)
 	switch again := max(step.RecheckAt.Sub(now), time.Millisecond); {
 	case step.RecheckAt.IsZero():
 		return ctrl.Result{}, nil

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
@@ -33,7 +32,7 @@ func (d decision) markLongWait(step Step) Step {
 	case endsLate, !d.now.Before(longAt):
 		status.WaitReported = len(d.Review().Lacked) > 0 // A slow deploy of up-to-date Pods delays no restart.
 	case status.Waited != nil:
-		step.RecheckAt = instant.Earliest(step.RecheckAt, longAt)
+		step.ReportAt = longAt
 	}
 	return step
 }

@@ -18,8 +18,8 @@ func (w *world) expectReported(want bool) {
 func TestAWaitWithoutAKnownEndIsReportedOnceItIsLong(t *testing.T) {
 	w := newWorld(t)
 	w.manage(true)
-	if step := w.decide(); !step.RecheckAt.Equal(w.now.Add(3 * time.Minute)) {
-		t.Errorf("the next check is at %s", step.RecheckAt)
+	if step := w.decide(); !step.ReportAt.Equal(w.now.Add(3 * time.Minute)) {
+		t.Errorf("the next check is at %s", step.ReportAt)
 	}
 	w.pass(179)
 	w.expectReported(false)

@@ -43,6 +43,8 @@ type Step struct {
 	Delete bool
 	// RecheckAt is when to decide again if nothing happens before; zero for no need.
 	RecheckAt time.Time
+	// ReportAt is when the wait becomes long enough for an event, zero for never.
+	ReportAt time.Time
 	// Checked are the changes that the Pods have for good, for Facts.Checked of later decisions.
 	Checked freshness.Changes
 	// Claim is what the restart counts against. It is valid for NeedRoom too.

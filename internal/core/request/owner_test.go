@@ -60,7 +60,7 @@ func TestARestartWaitsForItsOwnerAndShowsIt(t *testing.T) {
 	if w.status.Gate == nil || w.status.Gate.Reason != v1alpha1.ReasonOutOfSync {
 		t.Errorf("gate %+v", w.status.Gate)
 	}
-	if wait := step.RecheckAt.Sub(w.now); wait < 3*time.Minute {
+	if wait := step.RecheckAt.Sub(w.now); wait < 5*time.Minute {
 		t.Errorf("rechecked after %s: its owner wakes it", wait)
 	}
 	w.facts.Owners = ownedBy()

@@ -234,7 +234,6 @@ func TestARolloutInProgressIsLookedAtAgainWhenItStandsStillAndWhenItIsOverdue(t 
 	w := newWorld(t)
 	w.facts.CreatedAt = at(50)
 	w.facts.Rollout = rollout.State{Message: "stuck"}
-	w.status.WaitReported = true
 	for _, want := range []time.Time{at(50 + 60), at(50 + 6*60), at(50 + 11*60), at(50 + 15*60)} {
 		if w.now = w.decide().RecheckAt; !w.now.Equal(want) {
 			t.Errorf("recheck at %s, want %s", w.now, want)
