@@ -76,6 +76,9 @@ func withRequest(backlog report.Backlog, status *v1alpha1.KickRequestStatus, now
 		backlog.Requests = map[v1alpha1.Phase]int{}
 	}
 	backlog.Requests[phaseOf(status)]++
+	if status.Ready().Reason == v1alpha1.ReasonPodsCrashing {
+		backlog.Crashing++
+	}
 	if since := status.OpenSince(); !since.IsZero() {
 		backlog.OldestWaiting = max(backlog.OldestWaiting, now.Sub(since))
 		if meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled) {

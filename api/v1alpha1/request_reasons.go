@@ -152,9 +152,15 @@ const (
 	ReasonOutOfSync = "OutOfSync"
 
 	// ReasonRolloutInProgress (WaitingForRollout): a rollout that KICK did not start has to end first. It may make the restart needless.
-	// Ends: By itself, when the rollout ends or has made no progress for `restart.rolloutDeadline`.
+	// Ends: By itself, when the rollout ends or has made no progress for `restart.rolloutDeadline`. Sooner if a new Pod that lacks the
+	// change crashes, or runs for a minute without becoming ready.
 	// Do: Nothing.
 	ReasonRolloutInProgress = "RolloutInProgress"
+	// ReasonRolloutBlocked (WaitingForRollout): no Pod of the current rollout can start, for example because its image does not exist.
+	// KICK does not restart, so that `kubectl rollout undo` still returns to the revision that worked.
+	// Ends: When the workload is fixed or rolled back. KICK then restarts the Pods that lack the change.
+	// Do: Fix what the message names, or run `kubectl rollout undo`. `kubectl kick restart` does not wait.
+	ReasonRolloutBlocked = "RolloutBlocked"
 	// ReasonPaused (WaitingForRollout): the Deployment is paused, so KICK does not stamp it.
 	// Ends: When somebody resumes the Deployment.
 	// Do: Run `kubectl rollout resume`.
@@ -173,6 +179,11 @@ const (
 	// Ends: By itself, when the old Pods are gone. Without progress for `restart.rolloutDeadline`, the request fails.
 	// Do: Nothing. If the rollout is slow, the message says what it waits for.
 	ReasonRollingOut = "RollingOut"
+	// ReasonPodsCrashing (Executing): new Pods of KICK's restart crash. The old Pods stay as far as the workload's strategy keeps them.
+	// Ends: When the Pods recover or a newer change restarts the workload. Without progress for `restart.rolloutDeadline`, the request
+	// fails.
+	// Do: Read the logs of the Pod that the message names. If the change is the cause, correct the source.
+	ReasonPodsCrashing = "PodsCrashing"
 	// ReasonAwaitingManualReplacement (Executing): the stamp is on the template of a workload with the update strategy `OnDelete`.
 	// Ends: When somebody has deleted the old Pods.
 	// Do: Delete them. KICK never deletes a Pod.

@@ -30,6 +30,8 @@ type Backlog struct {
 	Requests      map[v1alpha1.Phase]int
 	Stalled       int
 	OldestWaiting time.Duration
+	// Crashing counts the running restarts whose new Pods crash.
+	Crashing int
 }
 
 // workloadNamespace is the label for the namespace of a request. Prometheus uses the label namespace for KICK's own.
@@ -47,6 +49,7 @@ type censusCollector struct {
 	take                                                  func() (Census, error)
 	requests, blocked, stalled, oldest, policies, records *prometheus.Desc
 	namespaceRequests, namespaceStalled, namespaceOldest  *prometheus.Desc
+	namespaceCrashing                                     *prometheus.Desc
 }
 
 // RegisterCensus has a census taken whenever the metrics are read.
@@ -69,6 +72,8 @@ func RegisterCensus(registry prometheus.Registerer, take func() (Census, error))
 			"Open and failed KickRequests by namespace and phase, absent for none; the same on every replica.", workloadNamespace, "phase"),
 		namespaceStalled: describe("kick_namespace_requests_stalled",
 			"Like kick_requests_stalled, for each namespace with an open or failed KickRequest.", workloadNamespace),
+		namespaceCrashing: describe("kick_namespace_restarts_crashing",
+			"Running restarts whose new Pods crash, for each namespace with an open or failed KickRequest.", workloadNamespace),
 		namespaceOldest: describe("kick_namespace_oldest_waiting_seconds",
 			"Like kick_oldest_waiting_seconds, for each namespace with an open or failed KickRequest.", workloadNamespace),
 	})
@@ -78,6 +83,7 @@ func RegisterCensus(registry prometheus.Registerer, take func() (Census, error))
 func (c *censusCollector) Describe(descriptions chan<- *prometheus.Desc) {
 	for _, description := range []*prometheus.Desc{
 		c.requests, c.blocked, c.stalled, c.oldest, c.policies, c.records, c.namespaceRequests, c.namespaceStalled, c.namespaceOldest,
+		c.namespaceCrashing,
 	} {
 		descriptions <- description
 	}
@@ -107,6 +113,7 @@ func (c *censusCollector) Collect(metrics chan<- prometheus.Metric) {
 			gauge(c.namespaceRequests, float64(count), namespace, string(phase))
 		}
 		gauge(c.namespaceStalled, float64(backlog.Stalled), namespace)
+		gauge(c.namespaceCrashing, float64(backlog.Crashing), namespace)
 		gauge(c.namespaceOldest, backlog.OldestWaiting.Seconds(), namespace)
 	}
 	gauge(c.stalled, float64(census.Stalled))

@@ -25,6 +25,7 @@ const (
 	EventKickDelayed    = "KickDelayed"
 	EventKickFailed     = "KickFailed"
 	EventKickBlocked    = "KickBlocked"
+	EventPodsCrashing   = "PodsCrashing"
 	EventStampRemoved   = "StampRemoved"
 	EventSourceFlapping = "SourceFlapping"
 	eventNotification   = "NotificationMoved"
@@ -82,6 +83,8 @@ func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickReq
 		e.Recorder.Eventf(request, workload, severity, EventKickNotNeeded, actionEvaluate, "%s", note(reason, message))
 	case reason == v1alpha1.ReasonRestartLoop, reason == v1alpha1.ReasonPodsDisagree:
 		e.Recorder.Eventf(workload, request, severity, EventKickBlocked, actionEvaluate, "%s", note(reason, message))
+	case reason == v1alpha1.ReasonPodsCrashing:
+		e.Recorder.Eventf(workload, request, severity, EventPodsCrashing, actionRestart, "%s", note(message))
 	case stalled:
 		e.Recorder.Eventf(request, workload, severity, EventKickBlocked, actionEvaluate, "%s", note(reason, message))
 	default:

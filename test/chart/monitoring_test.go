@@ -230,6 +230,10 @@ var alertCases = map[string]struct{ values, bad, good string }{
 		bad:  `kick_ledger_write_errors_total{pod="a"} 0x50 1+1x10`,
 		good: `kick_ledger_write_errors_total{pod="a"} 0+1x20 20x40`,
 	},
+	"KickNewPodsCrash": {
+		bad:  `kick_namespace_restarts_crashing{pod="a"} 0x59 1`,
+		good: `kick_namespace_restarts_crashing{pod="a"} 1x30 0x30`,
+	},
 	"KickRestartFailed": {
 		bad:  `kick_namespace_requests{phase="Failed",pod="a"} 0x59 1`,
 		good: `kick_namespace_requests{phase="Failed",pod="a"} 0x60` + "\n" + `kick_namespace_requests{phase="Executing",pod="a"} 1x60`,
@@ -284,7 +288,7 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 
 func TestAlertsAboutRequestsNameTheTeam(t *testing.T) {
 	plain, routed := alerts(t, monitored), alerts(t, overlay(t, monitored, `metrics: {prometheusRule: {routeToTeams: true}}`))
-	for _, name := range []string{"KickRestartFailed", "KickRequestStalled", "KickRequestWaitsTooLong"} {
+	for _, name := range []string{"KickNewPodsCrash", "KickRestartFailed", "KickRequestStalled", "KickRequestWaitsTooLong"} {
 		of := func(team string) string {
 			return strings.Replace(alertCases[name].bad, "{", `{namespace="k",workload_namespace="`+team+`",`, 1)
 		}

@@ -63,7 +63,7 @@ func (j *judge) due(w *workload, calm time.Time, lacks func(comparison) bool) (s
 	switch {
 	case open && v.atRest && !j.anyOlder(w, v):
 		return "the end of its request, since all old Pods are gone,", calm
-	case open && reasonOf(&r.Status) == v1alpha1.ReasonRollingOut && !v.atRest:
+	case open && rollsOut(&r.Status) && !v.atRest:
 		return "a failure, since its rollout is stuck,", w.stuckAt(calm, v.rules)
 	case v.adoption != nil && !w.adopted():
 		return "a request that records its adoption", calm

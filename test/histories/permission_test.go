@@ -26,6 +26,8 @@ func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (
 	case v.atRest:
 	case !owed.newerThan(w):
 		return since, false // The rollout is going to bring the change.
+	case owed.wish == nil && !w.anyNewStarted():
+		return since, false // No change can fix this rollout.
 	default:
 		since = w.stuckAt(calm, v.rules)
 	}

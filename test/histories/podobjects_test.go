@@ -99,7 +99,7 @@ func (r run) status() corev1.ContainerStatus {
 	}
 	if r.restarts > 0 {
 		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
-			StartedAt: inSeconds(r.formerly[0]), FinishedAt: inSeconds(r.formerly[1]),
+			ExitCode: 1, StartedAt: inSeconds(r.formerly[0]), FinishedAt: inSeconds(r.formerly[1]),
 		}
 	}
 	return status

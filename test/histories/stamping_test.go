@@ -116,8 +116,34 @@ func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
 }
 
 func holdsSlot(s *v1alpha1.KickRequestStatus) bool {
-	reason := reasonOf(s)
-	return s.Phase == v1alpha1.PhaseExecuting && (reason == v1alpha1.ReasonStamping || reason == v1alpha1.ReasonRollingOut)
+	return s.Phase == v1alpha1.PhaseExecuting && reasonOf(s) == v1alpha1.ReasonStamping || rollsOut(s)
+}
+
+func rollsOut(s *v1alpha1.KickRequestStatus) bool {
+	return reasonOf(s) == v1alpha1.ReasonRollingOut || reasonOf(s) == v1alpha1.ReasonPodsCrashing
+}
+
+// mayFix reports whether a Pod of the present template has crashed or has been starting for a minute, and may lack a change.
+func (j *judge) mayFix(d *decision) bool {
+	return slices.ContainsFunc(d.w.livedLately(), func(p *pod) bool {
+		troubled := func(k *container) bool {
+			return k.restarts > 0 || !k.started.IsZero() && j.c.now.Sub(k.started) > time.Minute-2*tolerance
+		}
+		lacks := slices.ContainsFunc(j.c.targets(d.view), func(t target) bool { return j.mayLookOlder(t)(p) })
+		return d.w.isNew(p) && !p.ready && lacks && slices.ContainsFunc(p.containers, troubled)
+	})
+}
+
+// isNew reports whether a Pod belongs to the present rollout. Every Pod of an Argo Rollout may do so.
+func (w *workload) isNew(p *pod) bool {
+	return p.revision.id == w.spec.id || w.key.kind == v1alpha1.ArgoRollout
+}
+
+// anyNewStarted reports whether a Pod of the present rollout shows that it has come as far as reading its sources.
+func (w *workload) anyNewStarted() bool {
+	return slices.ContainsFunc(w.live(), func(p *pod) bool {
+		return w.isNew(p) && slices.ContainsFunc(p.published, func(shown run) bool { return !shown.started.IsZero() })
+	})
 }
 
 // undisturbed checks that no stamp interrupts a rollout that has made progress within the deadline.
@@ -138,6 +164,7 @@ func (j *judge) undisturbed(d *decision) {
 	case ailing && w.progress().Remaining == 0: // No rollout is going to cure these Pods.
 	case d.asked() && d.templateOlder() && slices.ContainsFunc(w.livedLately(), createdBy(d.Facts.Manual.RequestedAt.Time)):
 		// Only time would tell a Pod that hangs from one that starts.
+	case j.mayFix(d):
 	case w.leavesAfter(recent):
 		d.object("%s is stamped while an old Pod shuts down", w.key)
 	case w.steppedAt.After(recent) && rollback:

@@ -32,6 +32,15 @@ The rules group by KICK's namespace, because a cluster may have two releases.
     summary: KICK cannot write its ledger.
     description: Restarts wait until KICK can record their changes. The manager's log names the error.
     runbook_url: {{ $runbook }}kickledgerwriteerrors
+- alert: KickNewPodsCrash
+  expr: max by (namespace, workload_namespace) (kick_namespace_restarts_crashing) > 0
+  labels:
+    severity: warning
+    {{- include "kick.teamRoute" . }}
+  annotations:
+    summary: "New Pods crash in {{ `{{ $value }}` }} restarts by KICK."
+    description: A change of a Secret or ConfigMap may be bad. kubectl get kickrequests -n {{ $team }} shows the workloads.
+    runbook_url: {{ $runbook }}kicknewpodscrash
 - alert: KickRestartFailed
   expr: max by (namespace, workload_namespace) (kick_namespace_requests{phase="Failed"}) > 0
   labels:

@@ -44,10 +44,12 @@ const (
 	Paused
 	// OtherRollout: a rollout that the request does not follow has to end first.
 	OtherRollout
+	// Blocked: Pods lack changes, and the Pods of the current rollout cannot start, whatever the sources contain.
+	Blocked
 	// OwnRollout: the workload controller replaces the Pods for KICK's stamp.
 	OwnRollout
-	// ManualMidway: a person has asked for another restart during KICK's own rollout.
-	ManualMidway
+	// Overtaking: another restart is due during KICK's own rollout. A person has asked for it, or it may fix the new Pods.
+	Overtaking
 	// PausedMidway: the Deployment was paused during KICK's own rollout.
 	PausedMidway
 	// AwaitingReplacement: the stamp is on the template, and somebody else has to delete the Pods.
@@ -83,6 +85,8 @@ type Assessment struct {
 	// were not taken down by the restart.
 	Rollout  rollout.State
 	Progress Progress
+	// Crashing is true if Pods of KICK's own restart crash.
+	Crashing bool
 	// TemplateUsedElsewhere is true if another workload runs the template. Sentence then names that workload.
 	TemplateUsedElsewhere bool
 
@@ -92,7 +96,7 @@ type Assessment struct {
 	// Manual is the manual restart that is still to be made, nil for none. WithdrawnBy names the person who withdrew one.
 	Manual      *v1alpha1.ManualRestart
 	WithdrawnBy string
-	// Due describes the restart that is needed, in the situations Stale and ManualMidway.
+	// Due describes the restart that is needed, in the situations Stale and Overtaking.
 	Due
 	// Ending, Except and Leaving describe the Pods in the situations Draining and Fresh, and wherever a request is over.
 	Ending  Ending

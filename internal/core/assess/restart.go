@@ -3,6 +3,7 @@ package assess
 import (
 	"time"
 
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
@@ -30,11 +31,16 @@ func ownRollout(s *subject) Assessment {
 	case s.Rollout.Paused:
 		return s.is(PausedMidway)
 	}
-	a := underWay(s)
-	if a.Situation == OwnRollout && manualOvertakes(s) {
-		a.Situation = ManualMidway
-		return needsRestart(a, s.results.Of(s.Changes).NotInTemplate())
+	a, stale := underWay(s), s.results.Of(s.Changes).NotInTemplate()
+	if a.Situation != OwnRollout {
+		return a
 	}
+	mayFix, lookAgain := fixDue(s, stale)
+	if mayFix || manualOvertakes(s) {
+		a.Situation = Overtaking
+		return needsRestart(a, stale)
+	}
+	a.LookAt = instant.Earliest(a.LookAt, lookAgain)
 	return a
 }
 
@@ -43,14 +49,18 @@ func underWay(s *subject) Assessment {
 	if slow := s.Restart.StartedAt.Add(min(quickRollout, s.facts.Scope.RolloutDeadline()/2)); s.now.Before(slow) {
 		return s.until(OwnRollout, slow)
 	}
-	switch pace := paceOf(s, ownStep); {
-	case pace.unexplained:
+	pace, crashes := paceOf(s, ownStep), s.anyNew(crashing)
+	switch {
+	case pace.unexplained, crashes && !s.facts.Obstacle.Asked:
 		return s.needs(NeedObstacle)
 	case pace.stuck:
 		return ownStuck(s.paced(pace))
-	default:
-		return s.paced(pace).until(OwnRollout, pace.again)
 	}
+	a := s.paced(pace).until(OwnRollout, pace.again)
+	if a.Crashing = crashes; s.anyNew(unready) {
+		a.LookAt = instant.Earliest(a.LookAt, s.now.Add(lookForCrash))
+	}
+	return a
 }
 
 // replacement follows a rollout whose Pods somebody else replaces, so it has no deadline. Pods that come later start with the current
@@ -68,7 +78,7 @@ func replacement(s *subject) Assessment {
 func ownStuck(s *subject) Assessment {
 	newer := s.results.Of(s.Changes).NotInTemplate()
 	if stale := newer.NotInPods(); len(stale) > 0 {
-		return needsRestart(s.is(Stale), stale)
+		return overStuck(s, stale)
 	}
 	if deadline := newer.Changes().Latest().Add(s.facts.Scope.RolloutDeadline()); s.now.Before(deadline) {
 		return s.until(OwnRollout, deadline)

@@ -1,11 +1,14 @@
 package assess
 
 import (
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// otherRollout assesses an incomplete rollout that the request does not follow. A change waits while that rollout makes progress. A
-// manual restart does not: people ask for one when Pods hang, and only time tells a Pod that hangs from one that starts.
+// otherRollout assesses an incomplete rollout that the request does not follow. A change waits while that rollout makes progress,
+// unless it may fix the new Pods. A manual restart does not wait: people ask for one when Pods hang, and only time tells a Pod that hangs
+// from one that starts.
 func otherRollout(s *subject) Assessment {
 	if s.Rollout.Failed {
 		return otherStuck(s)
@@ -18,18 +21,38 @@ func otherRollout(s *subject) Assessment {
 	if pace.stuck || manualOvertakes(s) {
 		return otherStuck(s)
 	}
-	if s.Rollout.Degraded() && s.facts.Revision != nil { // No rollout is going to replace the Pods that lack a change.
-		stale := s.results.Of(s.Changes).NotInTemplate().NotInPods()
-		inOrder := !s.Rollout.Unordered || lastAreDown(s.facts.Pods)
-		scalingUp := s.Rollout.Filling && inOrder
-		if stale.Any(failing) {
-			return needsRestart(s.is(Stale), stale)
-		}
-		if scalingUp && len(stale) > 0 {
-			return needsRestart(s.is(Stale), stale)
-		}
+	stale := s.results.Of(s.Changes).NotInTemplate().NotInPods()
+	if len(stale) == 0 || s.facts.Revision == nil {
+		return s.until(OtherRollout, pace.again)
 	}
-	return s.until(OtherRollout, pace.again)
+	mayFix, lookAgain := fixDue(s, stale)
+	switch {
+	case mayFix, replacesNoPod(s, stale):
+		return needsRestart(s.is(Stale), stale)
+	case s.facts.Obstacle.Asked && s.anyNew(cannotStart) && !s.anyNew(reachedSources): // The rollout has stood still for a while.
+		return s.until(Blocked, s.now.Add(stillness))
+	default:
+		return s.until(OtherRollout, instant.Earliest(pace.again, lookAgain))
+	}
+}
+
+// replacesNoPod reports whether a workload is incomplete only because it is scaling up or has failing Pods. No rollout is then going to
+// replace the Pods that lack a change.
+func replacesNoPod(s *subject, stale freshness.Lines) bool {
+	if !s.Rollout.Degraded() {
+		return false
+	}
+	inOrder := !s.Rollout.Unordered || lastAreDown(s.facts.Pods)
+	scalingUp := s.Rollout.Filling && inOrder
+	return scalingUp || stale.Any(failing)
+}
+
+// overStuck restarts over a stuck rollout, unless none of its Pods has come as far as reading the sources. A person may do so anyway.
+func overStuck(s *subject, stale freshness.Lines) Assessment {
+	if s.anyNew(reachedSources) || manualOvertakes(s) {
+		return needsRestart(s.is(Stale), stale)
+	}
+	return s.until(Blocked, s.now.Add(stillness))
 }
 
 // otherStuck restarts over a stuck rollout if a change is newer than its template and a Pod lacks that change. The age of the template is
@@ -40,7 +63,7 @@ func otherStuck(s *subject) Assessment {
 	ownFailed := s.Stamp == OnTemplate && s.Rollout.Failed
 	switch stale := newer.NotInPods(); {
 	case len(stale) > 0:
-		return needsRestart(s.is(Stale), stale)
+		return overStuck(s, stale)
 	case !ownFailed:
 		return unlessFresh(s, OtherRollout)
 	case len(newer) == 0:

@@ -16,6 +16,8 @@ import (
 type Pod struct {
 	Name      string
 	CreatedAt time.Time
+	// Origin identifies the revision of the Pod.
+	Origin rollout.Origin
 	// ScheduledAt is when the Pod was scheduled, zero while it has no node. The kubelet read its sources later.
 	ScheduledAt time.Time
 	// LeavesSince and LeavesBy bound the grace period of a terminating Pod, and are zero for other Pods. The Pod keeps its old
@@ -24,8 +26,7 @@ type Pod struct {
 	// Fetches come from the Pod's own spec, because OnDelete or a partition may keep a Pod of an older template.
 	Fetches []deps.Reference
 	Runs    Runs
-	// Failing is true for a Pod that is down, other than for starting.
-	Failing bool
+	Health
 	// Unready is true for a Pod that stays and is not ready. Place is what it shares with its replacement.
 	Unready bool
 	Place   string
@@ -49,10 +50,11 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 	}
 	evidence := Pod{
 		Name: pod.Name, CreatedAt: pod.CreationTimestamp.Time, ScheduledAt: scheduledAt(pod),
-		Fetches: deps.Fetches(&pod.Spec), Failing: fails(pod),
+		Fetches: deps.Fetches(&pod.Spec), Origin: rollout.OriginOf(pod),
 	}
 	evidence.Unready, evidence.Place = pod.DeletionTimestamp == nil && !rollout.Ready(pod), rollout.LastingPlace(pod)
 	evidence.Runs = runsOf(pod, evidence.ScheduledAt)
+	evidence.Health = healthOf(pod, evidence.Runs)
 	if pod.DeletionTimestamp != nil {
 		evidence.LeavesBy = pod.DeletionTimestamp.Time
 		evidence.LeavesSince = evidence.LeavesBy.Add(-time.Duration(ptr.Deref(pod.DeletionGracePeriodSeconds, 0)) * time.Second)

@@ -170,7 +170,7 @@ func (m Move) result(after stored.Stage) string {
 	switch a := m.Assessment; {
 	case a.Stamp == assess.Removed && after != stored.AwaitingRollout && after != stored.AwaitingResume && !after.Ended():
 		return v1alpha1.ReasonStampRemoved
-	case a.Stamp != assess.OnTemplate, a.Situation == assess.ManualMidway:
+	case a.Stamp != assess.OnTemplate, a.Situation == assess.Overtaking:
 		return v1alpha1.ResultSuperseded
 	case a.Rollout.Complete:
 		return v1alpha1.ReasonSucceeded

@@ -21,6 +21,13 @@ const (
 		"the workload, and so does kubectl kick restart; %s"
 )
 
+// Messages about the Pods of an incomplete rollout. Each has a place for the state of that rollout.
+const (
+	rolloutBlocked = "no Pod of the current rollout has started, and a restart cannot change that; fix the workload or run " +
+		"kubectl rollout undo, and KICK restarts the Pods that still need it: %s"
+	podsCrashing = "new Pods crash since the restart; if the change is the cause, correct the source and KICK restarts again: %s"
+)
+
 // anyToolsRemedy is for a tool whose manifest shows no cause. An exclusion alone does not help against a tool that replaces the workload.
 const anyToolsRemedy = "if a tool did that, stop it from replacing the workload (Replace=true, force) and drop an empty annotations: " +
 	"from its Pod template; failing that, see docs/gitops.md for how to exclude it from what that tool resets"

@@ -16,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/history"
 	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
@@ -113,7 +114,7 @@ func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)+", and the restart before it had failed")
 	case assess.Stale:
 		return restartOf(d).try()
-	case assess.ManualMidway:
+	case assess.Overtaking:
 		return d.interrupt()
 	case assess.Draining:
 		return d.drain()
@@ -123,6 +124,8 @@ func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
 		return d.awaitResume()
 	case assess.OtherRollout:
 		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, awaited(d.facts))
+	case assess.Blocked:
+		return d.wait(stored.RolloutBlocked.Phase, stored.RolloutBlocked.Reason, fmt.Sprintf(rolloutBlocked, awaited(d.facts)))
 	case assess.OwnRollout:
 		return d.follow()
 	case assess.PausedMidway:
@@ -177,7 +180,7 @@ func (d decision) endWell() Step {
 	return step
 }
 
-// interrupt restarts for a person in the middle of KICK's own rollout. While the gate is closed, the request follows that rollout.
+// interrupt restarts in the middle of KICK's own rollout. While the gate is closed, the request follows that rollout.
 func (d decision) interrupt() Step {
 	tried := restartOf(d).try()
 	if tried.Need != assess.NeedNothing || tried.Stamp != "" {
@@ -190,10 +193,14 @@ func (d decision) interrupt() Step {
 
 // follow shows the progress of KICK's own rollout only once it is slow.
 func (d decision) follow() Step {
-	if !d.Progress.Followed {
+	switch {
+	case d.Crashing:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(podsCrashing, awaited(d.facts)))
+	case d.Progress.Followed:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, awaited(d.facts))
+	default:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, "the Pods are being replaced")
 	}
-	return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, awaited(d.facts))
 }
 
 // drain waits for old Pods that shut down.

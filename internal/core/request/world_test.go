@@ -84,11 +84,14 @@ func (w *world) readRevision() *rollout.Revision {
 	return &w.revision
 }
 
-// readPods returns the Pods, which are of the present template.
+// readPods returns the Pods. A Pod without an origin runs, and is of the present template.
 func (w *world) readPods() []freshness.Pod {
 	pods := slices.Clone(w.pods)
 	for i := range pods {
 		pods[i].Fetches = w.references
+		if pod := &pods[i]; pod.Origin.Controller == "" {
+			pod.Origin.Controller, pod.StartedAt = w.revision.Name, pod.ScheduledAt
+		}
 	}
 	return pods
 }

@@ -3,10 +3,8 @@ package rollout
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -149,17 +147,4 @@ func readiness(pod *corev1.Pod) *corev1.PodCondition {
 	return nil
 }
 
-// made reports whether a Pod belongs to a revision, by its ReplicaSet or by the hash of its ControllerRevision.
-func made(pod *corev1.Pod, revision *Revision) bool {
-	if revision == nil {
-		return false
-	}
-	if revision.ByEviction {
-		return !pod.CreationTimestamp.Time.Before(revision.CreatedAt)
-	}
-	if controller := metav1.GetControllerOfNoCopy(pod); controller != nil && controller.Name == revision.Name {
-		return true
-	}
-	hash := pod.Labels[appsv1.ControllerRevisionHashLabelKey]
-	return hash != "" && strings.HasSuffix(revision.Name, hash)
-}
+func made(pod *corev1.Pod, revision *Revision) bool { return revision.Has(OriginOf(pod)) }

@@ -9,7 +9,7 @@ import (
 // Conditions are those of a request in this state, without message and time. Of the first three, one is True in every state.
 func Conditions(phase v1alpha1.Phase, reason string) []metav1.Condition {
 	truth := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
-	needsPerson := reason == v1alpha1.ReasonRestartDenied || waits[reason].ends == byPerson
+	needsPerson := reason == v1alpha1.ReasonRestartDenied || reason == v1alpha1.ReasonPodsCrashing || waits[reason].ends == byPerson
 	stalled, restarted := needsPerson || phase == v1alpha1.PhaseFailed, metav1.ConditionUnknown
 	if phase.Terminal() {
 		restarted = truth[phase == v1alpha1.PhaseSucceeded]

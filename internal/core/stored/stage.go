@@ -91,6 +91,8 @@ func executingStage(reason string, rollout *v1alpha1.Rollout) Stage {
 		return PausedMidway
 	case v1alpha1.ReasonAwaitingManualReplacement:
 		return AwaitingReplacement
+	case v1alpha1.ReasonPodsCrashing:
+		return RollingOut
 	case v1alpha1.ReasonRollingOut:
 		if rollout != nil && rollout.ReplacedAt != nil {
 			return Draining

@@ -68,6 +68,9 @@ var (
 	CanaryFailed         = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanaryFailed, Blocked, byPerson)
 	ConcurrencyLimit     = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit, Queued, soon)
 
+	// RolloutBlocked comes before the gate: the restart is not due yet.
+	RolloutBlocked = wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutBlocked, AwaitingRollout, byPerson)
+
 	ProviderUnavailable = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonProviderUnavailable, Blocked, byPerson)
 	OwnerUnknown        = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonOwnerUnknown, Blocked, byPerson)
 	MultipleOwners      = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonMultipleOwners, Blocked, byPerson)

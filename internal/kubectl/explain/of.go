@@ -291,7 +291,7 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 		return Decision{Action: ActionWait, Message: in.Facts.ToRead()}
 	case step.Status.Phase.Terminal():
 		decision.Action = ActionNothing
-	case decision.Reason == v1alpha1.ReasonRollingOut:
+	case decision.Reason == v1alpha1.ReasonRollingOut, decision.Reason == v1alpha1.ReasonPodsCrashing:
 		decision.Action = ActionFollow
 	}
 	if !step.RecheckAt.IsZero() && decision.Action != ActionNothing {

@@ -1,0 +1,75 @@
+package freshness
+
+import (
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/internal/core/instant"
+)
+
+// Health says how far a Pod has come since it was created. It proves no change: it shows whether new content could help the Pod.
+type Health struct {
+	// StartedAt is when the first container started, zero if none has or if the Pod CannotStart.
+	StartedAt time.Time
+	// ReadyAfter is the time from StartedAt until the Pod last became ready, zero for a Pod that is not ready.
+	ReadyAfter time.Duration
+	// Crashing is true if the Pod is not ready and one of its containers has exited with an error.
+	Crashing bool
+	// Failing is true for a Pod that is down, other than for starting: it crashes, cannot be configured, or has lost its readiness.
+	Failing bool
+	// CannotStart is true if no node fits the Pod or one of its images cannot be pulled. No content of a source changes that.
+	CannotStart bool
+}
+
+var imageErrors = []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"}
+
+func healthOf(pod *corev1.Pod, runs Runs) Health {
+	var health Health
+	var lastStart time.Time
+	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		health.StartedAt = instant.Earliest(health.StartedAt, runs[status.Name].First)
+		health.Crashing = health.Crashing || crashes(status)
+		switch state := status.State; {
+		case state.Running != nil:
+			lastStart = instant.Latest(lastStart, state.Running.StartedAt.Time)
+		case state.Waiting == nil:
+		case state.Waiting.Reason == "CreateContainerConfigError":
+			health.Failing = true
+		case slices.Contains(imageErrors, state.Waiting.Reason):
+			health.CannotStart = true
+		}
+	}
+	for _, condition := range pod.Status.Conditions {
+		switch since := condition.LastTransitionTime.Time; {
+		case condition.Type == corev1.PodScheduled && condition.Reason == corev1.PodReasonUnschedulable:
+			health.CannotStart = true
+		case condition.Type != corev1.PodReady, lastStart.IsZero():
+		case condition.Status == corev1.ConditionTrue:
+			health.ReadyAfter, health.Crashing = max(time.Second, since.Sub(health.StartedAt)), false
+		case since.After(lastStart):
+			health.Failing = true
+		}
+	}
+	if health.CannotStart { // The other containers may well crash for lack of the one that is missing.
+		return Health{CannotStart: true}
+	}
+	health.Failing = health.Failing || health.Crashing
+	return health
+}
+
+// crashes reports whether a container has failed and not recovered. Between two pauses of CrashLoopBackOff it is shown as running or
+// as terminated.
+func crashes(status corev1.ContainerStatus) bool {
+	switch state, last := status.State, status.LastTerminationState.Terminated; {
+	case status.Ready:
+		return false
+	case state.Terminated != nil:
+		return state.Terminated.ExitCode != 0
+	case state.Waiting != nil && state.Waiting.Reason == "CrashLoopBackOff":
+		return true
+	default:
+		return last != nil && last.ExitCode != 0
+	}
+}
