@@ -322,8 +322,10 @@ var _ = Describe("A Helm release that has failed", func() {
 	}, NodeTimeout(patience))
 
 	It("includes one whose Helm was killed, and one that Flux stores in another namespace", func(ctx SpecContext) {
+		GinkgoT().Setenv("HELM_DRIVER", "configmap")
 		storage, target := newNamespace(ctx), newNamespace(ctx)
 		s := newShopRelease(ctx, storage, target, "webs=1")
+		refresh(ctx, &corev1.ConfigMap{ObjectMeta: metadata(storage, "sh.helm.release.v1.shop.v1")})
 		change(ctx, s.web, func(d *appsv1.Deployment) { // As helm-controller marks it.
 			d.Annotations["meta.helm.sh/release-namespace"], d.Labels["helm.toolkit.fluxcd.io/namespace"] = target, storage
 		})
@@ -336,8 +338,6 @@ var _ = Describe("A Helm release that has failed", func() {
 		change(ctx, everything(target), func(p *v1alpha1.KickPolicy) { p.Spec.Restart.RolloutDeadline = lasts(5 * time.Second) })
 		Expect(blocked(ctx, v1alpha1.ReasonReleaseFailed, s.web).Status.Gate.Message).To(ContainSubstring("was never finished"))
 		restarted(ctx, 0, s.web)
-		nextSecond()
-		nextSecond() // A change in the second after the deadline may still be Helm's.
 		rewrite(ctx, &corev1.Secret{ObjectMeta: metadata(target, "db")}, "three")
 		restarted(ctx, 1, s.web)
 	}, NodeTimeout(patience))

@@ -15,6 +15,8 @@ import (
 const (
 	// faultPatience is how long a record that cannot be read blocks a restart.
 	faultPatience = 30 * time.Second
+	// hookLag is how much later than the last write of a record the change by a hook can be dated. Both times are rounded.
+	hookLag = 2 * time.Second
 	// RetryAfter is the pause before another try to read such a record.
 	RetryAfter = 10 * time.Second
 )
@@ -183,7 +185,7 @@ func (r Release) rejected(source deps.Source, q Question) (failed *Revision) {
 			return nil
 		}
 		switch {
-		case revision.succeeded():
+		case revision.succeeded(), byHook && at.After(revision.WrittenAt.Add(hookLag)):
 		case started && byHook, started && byManifest && r.begun(i):
 			return &r.Revisions[i]
 		case pruned && byHook: // It wrote the same content as the revision that is gone.

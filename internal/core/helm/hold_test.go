@@ -134,7 +134,7 @@ func TestAChangeOfAFailedRevisionDoesNotGoOutAlone(t *testing.T) {
 		"and rolled back, without hooks":   {revisions: timeout(rollback(3, "deployed")), changes: byHook, workload: 301, want: stays},
 		"the rollback restores a manifest": {revisions: timeout(rollback(3, "deployed")), changes: changes{applied: 211}, workload: 301},
 		"Helm was killed in the migration": {revisions: killed, changes: byHook, now: 810, want: stays},
-		"a change after its deadline":      {revisions: killed, changes: changes{hooked: 820}, now: 830},
+		"a new change after the kill":      {revisions: killed, changes: changes{hooked: 250}, now: 810},
 		"the first failure is pruned": {
 			revisions: []Revision{revision(4, "failed", BeforeManifests, 2), rollback(5, "deployed")}, changes: byHook, want: stays,
 		},
