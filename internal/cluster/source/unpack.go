@@ -68,7 +68,7 @@ func unpack(encoded []byte, namespace string) (helm.Record, error) {
 	}
 	reader, operation := &manifestReader{namespace: cmp.Or(release.Namespace, namespace)}, release.operation()
 	var hooks []helm.Hook
-	for _, stored := range release.Hooks {
+	for _, stored := range &release.Hooks {
 		if stored != nil {
 			hooks = append(hooks, reader.hook(stored, release.phaseOf(stored, operation)))
 		}

@@ -51,7 +51,7 @@ func (r Release) Hold(q Question) *Hold {
 	if last := len(r.Revisions) - 1; r.running(last, q) && !r.applied(last) {
 		end := r.Newest().WrittenAt.Add(q.Deadline)
 		return &Hold{stored.HelmInProgress, fmt.Sprintf(
-			"Helm %s the release %s (revision %d) and has yet to apply its manifests; without progress, the revision counts as failed at %s",
+			"Helm %s the release %s (revision %d) and has yet to apply its manifests; if Helm hangs, the revision counts as failed at %s",
 			activities[r.Newest().Status], r.ID, r.Newest().Number, end.UTC().Format(time.RFC3339)), end}
 	}
 	for _, source := range q.Brings.Newest() {
@@ -172,27 +172,36 @@ func (r Release) rejected(source deps.Source, q Question) (failed *Revision) {
 	at, object := q.Brings[source], Object{r.Workload.Namespace, string(source.Kind), source.Name}
 	pruned, rolledBack := r.pruned(at), false
 	for i, revision := range slices.Backward(r.Revisions) {
-		record, started := r.record(i), !at.Before(revision.CreatedAt)
+		started := !at.Before(revision.CreatedAt)
 		if prunedSince := pruned && started; prunedSince || at.After(r.end(i, q)) {
 			break
 		}
-		byHook, byManifest := slices.Contains(record.HookSources, object), slices.Contains(record.Sources, object)
 		switch {
 		case !r.applied(i):
-		case record.Rollback && !byHook && !byManifest:
+		case r.record(i).Rollback && !r.record(i).names(object):
 			rolledBack = true
 		case !rolledBack || revision.succeeded():
 			return nil
 		}
-		switch {
-		case revision.succeeded(), byHook && at.After(revision.WrittenAt.Add(hookLag)):
-		case started && byHook, started && byManifest && r.begun(i):
-			return &r.Revisions[i]
-		case pruned && byHook: // It wrote the same content as the revision that is gone.
-			failed = &r.Revisions[i]
+		if !revision.succeeded() && r.wrote(i, object, at) {
+			if failed = &r.Revisions[i]; started {
+				break
+			}
 		}
 	}
 	return failed
+}
+
+// wrote reports whether a revision has given a source the content that dates from a time before its end. An earlier date counts if the
+// revision of that time is pruned: a hook that writes the same content again makes no new change.
+func (r Release) wrote(i int, source Object, at time.Time) bool {
+	revision, record := r.Revisions[i], r.record(i)
+	started := !at.Before(revision.CreatedAt)
+	if slices.Contains(record.HookSources, source) {
+		afterStart := started || r.pruned(at)
+		return afterStart && !at.After(revision.WrittenAt.Add(hookLag))
+	}
+	return started && slices.Contains(record.Sources, source) && r.begun(i)
 }
 
 // restartedByHand reports whether a person has asked for the restart since a failure.

@@ -41,6 +41,11 @@ type Record struct {
 	FaultSince time.Time
 }
 
+// names reports whether the revision writes a source, by a hook or a manifest.
+func (r *Record) names(source Object) bool {
+	return slices.Contains(r.HookSources, source) || slices.Contains(r.Sources, source)
+}
+
 // Operation is what a revision does, as the events of hooks name it.
 type Operation string
 
