@@ -52,6 +52,8 @@ type kicks struct {
 	removals  int
 	// count is the number of restarts so far.
 	count int
+	// lags holds how long after the restart before it each source changed again.
+	lags []time.Duration
 }
 
 func (k kicks) removed() bool { return !k.removedAt.IsZero() }
@@ -61,6 +63,11 @@ func (k kicks) followedBy(d *decision) kicks {
 	next := kicks{
 		value: d.Step.Stamp, at: d.Now, writtenAt: d.m.c.now, by: d.m, request: d.Request.UID, dates: maps.Clone(d.Facts.Changes),
 		wish: d.Facts.Manual, count: k.count + 1,
+	}
+	for source, at := range next.dates {
+		if before, known := k.dates[source]; known && at.After(before) {
+			next.lags = append(next.lags, at.Sub(k.at))
+		}
 	}
 	if k.removed() {
 		next.removals = k.removals + 1

@@ -23,6 +23,8 @@ func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (
 		return since, false // The stamp is there, and a person replaces the Pods.
 	case w.leavesToRelease(v, owed):
 		return since, false
+	case owed.wish == nil && w.mayLoop(owed.at, v.rules):
+		return since, false
 	case v.atRest:
 	case !owed.newerThan(w):
 		return since, false // The rollout is going to bring the change.
@@ -60,6 +62,15 @@ func (c *cluster) missesSource(w *workload) bool {
 func (w *workload) restedAt(r rules) time.Time {
 	interval := r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
 	return w.respecifiedAt.Add(min(interval<<min(w.kicks.count, 8), 10*interval, time.Hour))
+}
+
+// mayLoop reports whether a change follows the last restart as a change followed the restart before, and before the next restart could
+// have run. The restarts may cause such changes.
+func (w *workload) mayLoop(changedAt time.Time, r rules) bool {
+	const jitter = 5*time.Second + 2*tolerance
+	lag, interval := changedAt.Sub(w.kicks.writtenAt), r.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.MinInterval })
+	tooSoon := lag < interval || changedAt.Before(w.movedAt.Add(jitter))
+	return tooSoon && slices.ContainsFunc(w.kicks.lags, func(before time.Duration) bool { return (lag - before).Abs() <= jitter+lag/16 })
 }
 
 // openSince returns when the windows that are open now last opened. It looks no further back than the given time.

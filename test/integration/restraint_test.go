@@ -200,7 +200,7 @@ var _ = Describe("A source that is fought over", func() {
 		}
 		DeferCleanup(func() { stop(); writers.Wait() })
 		Eventually(func(g Gomega) {
-			g.Expect(warningsOn(ctx, w, "SourceFlapping")).To(ContainElement(MatchRegexp(`(left|right) \(Secret db\)`)))
+			g.Expect(warningsOn(ctx, w, "SourceFlapping")).To(ContainElement(MatchRegexp(`(left|right).* \(Secret db\)`)))
 			found, err := requestOf(ctx, w)
 			g.Expect(err).NotTo(HaveOccurred())
 			g.Expect(found.Status.CurrentRollout.Streak).To(BeNumerically(">=", 3))

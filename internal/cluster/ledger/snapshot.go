@@ -51,12 +51,12 @@ func (s *Snapshot) add(object *v1alpha1.KickLedger) {
 var present = []byte{1}
 
 func withoutDigests(record observation.Record) observation.Record {
-	record.Fingerprint, record.Earlier = present, record.Earlier.Redigested(record.Fingerprint, present)
+	record.Fingerprint, record.Earlier = present, record.Earlier.Numbered(record.Fingerprint, present)
 	for i, key := range record.Keys {
 		if key.Digest != nil {
 			record.Keys[i].Digest = present
 		}
-		record.Keys[i].Earlier = key.Earlier.Redigested(key.Digest, record.Keys[i].Digest)
+		record.Keys[i].Earlier = key.Earlier.Numbered(key.Digest, record.Keys[i].Digest)
 	}
 	return record
 }

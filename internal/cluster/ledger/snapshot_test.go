@@ -42,10 +42,13 @@ func TestASnapshotHoldsTimesAndKeysButNoDigest(t *testing.T) {
 	if lacks := read.Lacks(reference); lacks != "gone" {
 		t.Errorf("lacks %q, want the removed key", lacks)
 	}
-	if spans := read.Returned(deps.Reference{Whole: true}); len(spans) != 1 || len(read.Earlier) != 1 {
+	if spans := read.Returned(deps.Reference{Whole: true}); len(spans) != 1 {
 		t.Fatalf("the content was there before in %v, of %v", spans, read.Earlier)
 	}
-	if text := fmt.Sprintf("%s %+v %s", read.Fingerprint, read.Keys, read.Earlier[0].Digest); strings.Contains(text, "digest") {
+	if revert, _ := read.Revert(); !revert.Older {
+		t.Errorf("the order of the contents is lost: %v", read.Earlier)
+	}
+	if text := fmt.Sprintf("%s %+v %s %s", read.Fingerprint, read.Keys, read.Earlier[0].Digest, read.Earlier[1].Digest); strings.Contains(text, "digest") {
 		t.Errorf("a digest is told: %s", text)
 	}
 	if snapshot.Size() != 1 || snapshot.Pending() != 1 || snapshot.Ledgers() != 1 {

@@ -70,6 +70,23 @@ func (s Stints) Redigested(old, next []byte) (kept Stints) {
 	return kept
 }
 
+// Numbered replaces the digests by numbers, which only show which values are equal. The value with the digest old gets next, and the
+// others get numbers from 2 on.
+func (s Stints) Numbered(old, next []byte) Stints {
+	numbered := slices.Clone(s)
+	for i, stint := range s {
+		if numbered[i].Digest = next; !bytes.Equal(stint.Digest, old) {
+			numbered[i].Digest = []byte{byte(2 + s.first(stint.Digest))}
+		}
+	}
+	return numbered
+}
+
+// first returns the index of the first stint of a value, -1 for none.
+func (s Stints) first(digest []byte) int {
+	return slices.IndexFunc(s, func(stint Stint) bool { return bytes.Equal(stint.Digest, digest) })
+}
+
 // overlaps returns the times that lie in a span of both lists.
 func overlaps(a, b []Span) (both []Span) {
 	for _, x := range a {

@@ -1,7 +1,6 @@
 package observation
 
 import (
-	"bytes"
 	"slices"
 	"time"
 )
@@ -26,20 +25,17 @@ type Revert struct {
 
 // Revert describes the last change. It returns false if that change brought new content.
 func (r Record) Revert() (Revert, bool) {
-	first := func(digest []byte) int {
-		return slices.IndexFunc(r.Earlier, func(stint Stint) bool { return bytes.Equal(stint.Digest, digest) })
-	}
-	present := first(r.Fingerprint)
+	present := r.Earlier.first(r.Fingerprint)
 	if present < 0 {
 		return Revert{}, false
 	}
 	returns := 1
 	for i, stint := range r.Earlier {
-		if first(stint.Digest) < i {
+		if r.Earlier.first(stint.Digest) < i {
 			returns++
 		}
 	}
 	lasted := slices.ContainsFunc(r.Earlier.newest(), func(stint Stint) bool { return stint.Until.Sub(stint.Since) >= Resync })
-	replaced := first(r.Earlier[len(r.Earlier)-1].Digest)
+	replaced := r.Earlier.first(r.Earlier[len(r.Earlier)-1].Digest)
 	return Revert{At: r.ChangedAt, Older: present < replaced, Alternating: returns >= 3 && !lasted}, true
 }
