@@ -125,7 +125,8 @@ func (e *Events) PolicyMoved(policy runtime.Object, reason, message string, stal
 // SourceFlapping says that the minimum interval has grown, and who writes the sources that keep changing.
 func (e *Events) SourceFlapping(workload runtime.Object, request *v1alpha1.KickRequest, writers string) {
 	e.Recorder.Eventf(workload, request, corev1.EventTypeWarning, EventSourceFlapping, actionEvaluate,
-		"%s", note("sources change more often than the minimum interval, so KICK waits longer between restarts; they are written by "+writers))
+		"%s", note("sources change more often than the minimum interval, so KICK waits longer between restarts; "+
+			"they are written by "+writers))
 }
 
 // sourceList names sources by kind and name.

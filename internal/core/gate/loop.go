@@ -79,8 +79,8 @@ func pollLoop(class deps.Source, rounds []round, input Input) *Block {
 	}
 	return timed(stored.VersionsKeepChanging, input.Brings[class].Add(severalPolls), fmt.Sprintf("the versions of the "+
 		"SecretProviderClass %s changed again right after two restarts, so restarts stop until they have held for %s; if they change at "+
-		"every poll (dynamic secrets, or Vault objects without secretKey), fix the class or remove secretsStoreCSI: Follow from the policy; "+
-		"kubectl kick restart still works", class.Name, severalPolls))
+		"every poll (dynamic secrets, or Vault objects without secretKey), fix the class or remove secretsStoreCSI: Follow from the "+
+		"policy; kubectl kick restart still works", class.Name, severalPolls))
 }
 
 // writeLoop recognizes a source that the restart itself changes, as when the Pods write it at their start.
@@ -107,7 +107,8 @@ func writeLoop(source deps.Source, rounds []round, input Input) *Block {
 	writers := Writers(input.Writers, []deps.Source{source})
 	test := func(still time.Duration) *Block {
 		return timed(stored.MinInterval, input.Brings[source].Add(still+2*jitter), fmt.Sprintf("a source changed right after each of the "+
-			"last %d restarts, so KICK waits a little longer to see whether the restarts cause that; it is written by %s", len(rounds), writers))
+			"last %d restarts, so KICK waits a little longer to see whether the restarts cause that; it is written by %s",
+			len(rounds), writers))
 	}
 	switch {
 	case len(rounds) < 2:

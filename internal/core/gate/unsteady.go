@@ -65,9 +65,9 @@ func Reverted(secret deps.Source, revert observation.Revert) *Block {
 	switch until := revert.At.Add(observation.Resync); {
 	case revert.Alternating:
 		return timed(stored.PodsDisagree, until, fmt.Sprintf("the Secret %s keeps alternating between contents, because the Pods that "+
-			"mount its SecretProviderClass disagree and the Secrets Store CSI driver writes the files of each; KICK restarts nothing for it "+
-			"until one content has stayed for %s; restart the workloads with the oldest of those Pods, or enable the driver's rotation",
-			secret.Name, observation.Resync))
+			"mount its SecretProviderClass disagree and the Secrets Store CSI driver writes the files of each; KICK restarts "+
+			"nothing for it until one content has stayed for %s; restart the workloads with the oldest of those Pods, or enable the "+
+			"driver's rotation", secret.Name, observation.Resync))
 	case revert.Older:
 		return timed(stored.QuietPeriod, until, fmt.Sprintf("the Secret %s has its former content again, which a node "+
 			"of the Secrets Store CSI driver may have written before its own Pod rotated; the restart follows if it stays for %s",

@@ -24,12 +24,13 @@ func checkFlapping(e *examination, requests []v1alpha1.KickRequest, most int) {
 			continue
 		}
 		if count++; count <= most {
-			e.found(Warning, "make the writer change the source less often, lower restart.minInterval, or label the source kick.dev/ignore=true",
+			e.found(Warning, "change the source less often, lower restart.minInterval, or label the source kick.dev/ignore=true",
 				"%s/%s in namespace %s: the minimum interval has grown, because sources keep changing; they are written by %s",
 				strings.ToLower(string(of.Spec.TargetRef.Kind)), of.Spec.TargetRef.Name, of.Namespace, last.StreakWriters)
 		}
 	}
 	if count > most {
-		e.found(Warning, "kubectl get events -A --field-selector reason=SourceFlapping", "%d more have a longer minimum interval", count-most)
+		e.found(Warning, "kubectl get events -A --field-selector reason=SourceFlapping",
+			"%d more have a longer minimum interval", count-most)
 	}
 }
