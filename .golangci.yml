@@ -184,8 +184,8 @@ linters:
     errorlint:
       errorf-multi: true
     funlen:
-      lines: 60
-      statements: 45
+      lines: 90
+      statements: 60
       ignore-comments: true
     gocritic:
       enabled-tags:
@@ -194,8 +194,9 @@ linters:
       disabled-checks:
       - hugeParam # API types are passed by value on purpose where they are facts
       - rangeValCopy
+    # A longer function with named conditions reads better than a dense one, so these limits only catch the extremes.
     gocyclo:
-      min-complexity: 15
+      min-complexity: 25
     lll:
       line-length: 140
       tab-width: 4

@@ -51,13 +51,14 @@ const stepBatch = 5 * time.Second
 
 // workloadRule queues a workload when it changes. Most updates concern a rollout, which can wait for the restarts that are due.
 func (c *Controller) workloadRule() rule {
-	return rule{Keys: itself, Matters: queue.Written, Seen: c.sawWorkload, Updates: func(before, after client.Object) priorityqueue.AddOpts {
+	pace := func(before, after client.Object) priorityqueue.AddOpts {
 		options := priorityqueue.AddOpts{Priority: new(handler.LowPriority)}
 		if c.isStep(before, after) {
 			options.After = stepBatch
 		}
 		return options
-	}}
+	}
+	return rule{Keys: itself, Matters: queue.Written, Seen: c.sawWorkload, Updates: pace}
 }
 
 // isStep reports whether an update only takes a rollout further without completing it. KICK's own stamp is the first such step.

@@ -16,7 +16,7 @@ type Sighting struct {
 	// unseenAt is the last version at which the workload's controller had not seen the template, empty if the watch showed none. All
 	// Pods of the template were created later.
 	unseenAt string
-	// furthest is how far the rollout of this generation has come, and progressedAt when the watch showed its last step, by the local clock.
+	// furthest is how far the rollout of this generation has come, and progressedAt the local time of its last step.
 	generation   int64
 	furthest     rollout.Progress
 	progressedAt time.Time

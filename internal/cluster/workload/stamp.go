@@ -62,7 +62,8 @@ func (c *Client) patch(ctx context.Context, judged *Workload, value, record stri
 		return fmt.Errorf("encode the stamp of workload %s: %w", judged.Key, err)
 	}
 	object := judged.Blank()
-	if err := c.Writer.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(v1alpha1.FieldManager)); err != nil {
+	err = c.Writer.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(v1alpha1.FieldManager))
+	if err != nil {
 		return fmt.Errorf("stamp workload %s: %w", judged.Key, err)
 	}
 	stored, ok := Of(object)

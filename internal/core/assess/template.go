@@ -67,7 +67,7 @@ func templateUse(s *subject) string {
 	}
 	switch {
 	case user.Name == "":
-		return "another workload ran this template when KICK last checked, and the permission to list rollouts.argoproj.io is missing" + never
+		return "another workload last ran this template, and the permission to list rollouts.argoproj.io is missing" + never
 	case user.Managed:
 		return fmt.Sprintf("%s%s; see kubectl kick explain -n %s %s", said, never, s.facts.Namespace, user.ID)
 	default:

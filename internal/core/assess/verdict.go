@@ -58,7 +58,8 @@ func (r Review) verdictWithoutStalePods(excluded []deps.Source) Verdict {
 	case len(r.Except.Unready) > 0:
 		return Verdict{OutcomeFresh, r.Sentence()}
 	case len(r.Assumed) > 0:
-		return Verdict{OutcomeFresh, "some changes are taken as carried because of adoption: Trust, and every running Pod carries the others"}
+		return Verdict{OutcomeFresh, "some changes are taken as carried because of adoption: Trust, " +
+			"and every running Pod carries the others"}
 	case len(r.Unfollowed)+len(excluded) > 0:
 		return Verdict{OutcomeFresh, "every running Pod carries the last change of each source that KICK follows"}
 	default:
