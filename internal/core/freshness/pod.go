@@ -131,7 +131,8 @@ func (p *Pod) awaited(change change, fetches []deps.Reference) bool {
 		}
 	}
 	startsFreely := func(reader deps.Reader) bool { // A missing volume blocks all containers.
-		return !slices.ContainsFunc(waiting, func(w deps.Reader) bool { return w.Channel == deps.Volume || w.Container == reader.Container })
+		blocks := func(w deps.Reader) bool { return w.Channel == deps.Volume || w.Container == reader.Container }
+		return !slices.ContainsFunc(waiting, blocks)
 	}
 	return len(waiting) > 0 && !slices.ContainsFunc(fetches, func(fetch deps.Reference) bool {
 		return slices.ContainsFunc(fetch.Readers, startsFreely) || p.Runs.anyBefore(fetch.Readers, change.at.Truncate(time.Second))

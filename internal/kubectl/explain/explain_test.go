@@ -178,6 +178,7 @@ var situations = map[string]struct {
 		in.Facts.Stamp = stamp
 		in.Facts.Rollout = rollout.State{Failed: true, Message: "0 of 1 updated replicas are available"}
 		in.Facts.Pods = []freshness.Pod{{Name: "web-1-a", Fetches: in.Facts.References, CreatedAt: at(-1790), ScheduledAt: at(-1790)}}
+		in.Facts.Pods[0].Origin.Controller, in.Facts.Pods[0].StartedAt = "web-1", at(-1789)
 		in.Request = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Name: "deployment-web"}, Status: v1alpha1.KickRequestStatus{
 			Phase: v1alpha1.PhaseFailed, Conditions: stored.Conditions(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed),
 			CurrentRollout: &v1alpha1.Rollout{Stamp: stamp, Covers: []v1alpha1.SourceChange{
