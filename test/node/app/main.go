@@ -40,6 +40,9 @@ func run() error {
 		return err
 	}
 	log.Printf("read %q", value)
+	if value == truth.Typo {
+		return errors.New("the value is wrong")
+	}
 	record, err := folder.Record(truth.Run{Workload: os.Getenv(truth.WorkloadVariable), Pod: os.Getenv(truth.PodVariable), Value: value})
 	if err != nil {
 		return err

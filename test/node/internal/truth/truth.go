@@ -108,3 +108,6 @@ func (f Folder) Has(signal Signal) bool {
 func (f Folder) Take(signal Signal) bool { return os.Remove(f.path(string(signal))) == nil }
 
 func (f Folder) path(name string) string { return filepath.Join(string(f), name) }
+
+// Typo is a value with which the application exits at its start.
+const Typo = "typo"
