@@ -55,7 +55,8 @@ var _ = Describe("A schedule", startsFirst, func() {
 		rewrite(ctx, source, "3")
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
 		blocked(ctx, v1alpha1.ReasonPolicySuspended, w)
-		barrier(ctx, namespace)
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend, p.Spec.Schedule = false, v1alpha1.Schedule{} })
+		Eventually(func() []string { return eventsOn(ctx, namespace, "KickSucceeded") }).WithContext(ctx).ShouldNot(BeEmpty())
 		Expect(eventsOn(ctx, namespace, "KickDelayed")).To(HaveLen(1))
 	}, NodeTimeout(patience*2))
 
