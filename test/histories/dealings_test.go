@@ -18,6 +18,8 @@ type dealings struct {
 	// claim is the last report that all Pods carry the changes, and failure the last report that a restart has failed. Both may be nil.
 	claim   *claim
 	failure *failure
+	// crashed is true once KICK has reported that the Pods of a restart crash.
+	crashed bool
 	// adoption is nil unless the last status was written under adoption: Trust.
 	adoption *adoption
 	// openedAt is when the request last opened. It is zero while the request has ended.
@@ -29,6 +31,7 @@ type dealings struct {
 
 // follow notes when the request of a workload opens.
 func (w *workload) follow(r *v1alpha1.KickRequest) {
+	w.crashed = w.crashed || reasonOf(&r.Status) == v1alpha1.ReasonPodsCrashing
 	switch {
 	case r.Status.Phase.Terminal():
 		w.openedAt = time.Time{}

@@ -140,7 +140,7 @@ func (j *judge) bySighting(o comparison, s sighting) excuse {
 		return changedBack
 	case j.leftUnseen(o):
 		return leftUnseen
-	case s.first() && datedBefore && o.at.Before(s.written.Add(time.Second)):
+	case s.first() && !s.witnesses && datedBefore && o.at.Before(s.written.Add(time.Second)):
 		return wholeSeconds
 	case s.first() && gone, o.undated && datedBefore && (s.first() || s.written.After(history[s.previous].at)):
 		return removedUnseen

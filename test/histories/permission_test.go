@@ -98,7 +98,7 @@ func (j *judge) unopposed(w *workload, v view) bool {
 		if other == w {
 			return false
 		}
-		unproven := other.kicks.value != "" && other.failure != nil // as a canary
+		unproven := other.kicks.value != "" && (other.failure != nil || other.crashed) // as a canary
 		return unproven || !other.atRest() || j.anyOlder(other, j.c.truth(other))
 	})
 }

@@ -2,7 +2,10 @@ package histories
 
 import (
 	"maps"
+	"slices"
 	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
@@ -24,7 +27,8 @@ type sighting struct {
 	// version is the content that was read, and previous the content that the manager knew before, -1 for none.
 	version, previous int
 	// mayWitness is true if the source was created within the last minute, and not written since that second.
-	mayWitness bool
+	// witnesses is true if that holds by any clock, and a policy is older than the source.
+	mayWitness, witnesses bool
 }
 
 func sourceKey(name deps.Source) sources.Key { return sources.Key{Namespace: namespace, Source: name} }
@@ -49,6 +53,8 @@ func (j *judge) reads(m *manager, at address) {
 		written: present.written, at: j.c.now, clock: latest(m.clock.Now(), j.c.second().Add(time.Microsecond)), version: j.c.content(name).version, previous: -1,
 	}
 	s.mayWitness = !present.written.After(present.created) && s.at.Sub(present.created) < time.Minute+tolerance
+	older := func(p client.Object) bool { return p.GetCreationTimestamp().Time.Before(present.created) }
+	s.witnesses = s.mayWitness && s.at.Sub(present.written) < time.Minute-tolerance && slices.ContainsFunc(m.cache.all("KickPolicy"), older)
 	if s.old != nil {
 		s.previous = j.c.contentAt[s.old.ResourceVersion]
 	}

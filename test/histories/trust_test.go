@@ -107,7 +107,7 @@ func (a *adoption) assumes(name deps.Source, history []change, datings []sightin
 	awaited, awaits := a.awaited[name]
 	for _, s := range datings {
 		delivered := awaits && s.version >= awaited
-		if s.first() && !delivered && !history[s.version].at.After(a.at.Add(tolerance)) {
+		if s.first() && !s.witnesses && !delivered && !history[s.version].at.After(a.at.Add(tolerance)) {
 			versions = append(versions, s.version)
 		}
 	}

@@ -5,7 +5,6 @@
 package history
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -71,6 +70,7 @@ func (m Move) Enter(after *v1alpha1.KickRequestStatus) {
 		after.Waited = nil
 	}
 	if len(after.History) > 0 {
+		m.keepFailure(&after.History[0])
 		m.conclude(&after.History[0], after)
 		m.noteProceed(&after.History[0], after)
 	}
@@ -137,6 +137,18 @@ func followsLast(status *v1alpha1.KickRequestStatus) bool {
 	return stored.StageOf(status).Executing() && status.CurrentRollout != nil && status.CurrentRollout.Draft == nil
 }
 
+// keepFailure records what was wrong with the newest restart when its workload is scaled to zero. That completes the restart, and must not
+// clear a canary that had failed or whose Pods crashed.
+func (m Move) keepFailure(last *v1alpha1.RestartRecord) {
+	switch ready := m.Before.Ready(); {
+	case m.Assessment.Rollout.Replicas > 0, last.Failure != "":
+	case ready.Reason == v1alpha1.ReasonPodsCrashing:
+		last.Failure = words.Cut(ready.Message, maxFailure)
+	case stored.HasFailed(last) && m.Assessment.Rollout.Complete:
+		last.Failure = last.Result
+	}
+}
+
 // conclude gives the newest restart its result. Only a success replaces an earlier result.
 func (m Move) conclude(last *v1alpha1.RestartRecord, after *v1alpha1.KickRequestStatus) {
 	switch result := m.result(stored.StageOf(after)); {
@@ -148,9 +160,6 @@ func (m Move) conclude(last *v1alpha1.RestartRecord, after *v1alpha1.KickRequest
 			endAs(last, after)
 		}
 	case result == v1alpha1.ReasonSucceeded, result != "" && last.Result == "":
-		if stored.HasFailed(last) && !m.Assessment.Rollout.Available { // Scaling to zero must not erase the failure of a canary.
-			last.Failure = cmp.Or(last.Failure, last.Result)
-		}
 		last.Result, last.EndedAt = result, new(metav1.NewMicroTime(m.Now))
 		last.Served = result == v1alpha1.ReasonSucceeded && m.Assessment.Rollout.Available
 	}

@@ -188,3 +188,29 @@ func TestAFailureThatNeedsNobodyStaysOnlyInTheHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestScalingToZeroKeepsWhatWasWrongWithARestart(t *testing.T) {
+	for name, tc := range map[string]struct {
+		before func(*v1alpha1.KickRequestStatus)
+		failed bool
+	}{
+		"nothing": {func(*v1alpha1.KickRequestStatus) {}, false},
+		"its Pods crashed": {func(status *v1alpha1.KickRequestStatus) {
+			status.Conditions[0].Reason = v1alpha1.ReasonPodsCrashing
+		}, true},
+		"it was stuck while a newer change waited": {func(status *v1alpha1.KickRequestStatus) {
+			status.History[0].Result = v1alpha1.ReasonRolloutDeadlineExceeded
+		}, true},
+	} {
+		w := newWorld(t)
+		w.kick()
+		w.decide()
+		tc.before(&w.status)
+		w.complete()
+		w.pods = nil
+		w.decide()
+		if last := w.status.History[0]; last.Result != v1alpha1.ReasonSucceeded || (last.Failure != "") != tc.failed {
+			t.Errorf("%s: %+v", name, last)
+		}
+	}
+}
