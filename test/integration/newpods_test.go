@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/report"
+	reporting "github.com/kick-dev/kick/internal/report"
 	"github.com/kick-dev/kick/test/testbed"
 )
 
@@ -63,7 +63,7 @@ var _ = Describe("A rollout whose new Pods fail", startsFirst, func() {
 		change(ctx, pod, func(pod *corev1.Pod) { pod.Labels[testbed.LabelFails] = "true" })
 		Eventually(func() string { return existingRequest(ctx, w).Status.Ready().Reason }).WithContext(ctx).
 			WithTimeout(time.Minute + patience).Should(Equal(v1alpha1.ReasonPodsCrashing))
-		Eventually(func() []string { return eventsOn(ctx, w.Namespace, report.EventPodsCrashing) }).WithContext(ctx).
+		Eventually(func() []string { return eventsOn(ctx, w.Namespace, reporting.EventPodsCrashing) }).WithContext(ctx).
 			Should(ConsistOf(ContainSubstring(pod.Name)))
 		Expect(shows(ctx, "status", "-n", w.Namespace)).To(ContainSubstring(v1alpha1.ReasonPodsCrashing))
 		Eventually(func() string { return scrapeAll(ctx) }).WithContext(ctx).
