@@ -76,7 +76,8 @@ func TestArgoRestartAtForTomorrowIsNamedWhenOverwritten(t *testing.T) {
 	tomorrow := time.Now().Add(24 * time.Hour).UTC().Format(time.RFC3339)
 	r := argo.Like(s.deployment("web", "db"), 2)
 	argo.Spec(r)["restartAt"] = tomorrow
-	old := s.running(r)
+	s.create(r)
+	old := s.serving(r, 2) // The phase stays Progressing until the scheduled restart.
 	s.adopt(s.policy())
 	s.rewrite("db")
 	s.reaches(web, v1alpha1.PhaseSucceeded, "")
