@@ -29,7 +29,8 @@ func (s *story) adoptForReleases() {
 // image sets the image in the template of a Rollout or Deployment that reads db.
 func (s *story) image(workload client.Object, image string) {
 	s.t.Helper()
-	s.patch(workload, `{"spec":{"template":{"spec":{"containers":[{"name":"app","image":%q,"envFrom":[{"secretRef":{"name":"db"}}]}]}}}}`, image)
+	const container = `{"name":"app","image":%q,"envFrom":[{"secretRef":{"name":"db"}}]}`
+	s.patch(workload, `{"spec":{"template":{"spec":{"containers":[`+container+`]}}}}`, image)
 }
 
 // promote does what kubectl argo rollouts promote --full does.
@@ -128,7 +129,8 @@ func TestArgoReleaseKeepsTheActivePodsAndThenTheirStandby(t *testing.T) {
 		"activeService": "web", "previewService": "preview", "autoPromotionEnabled": false, "scaleDownDelaySeconds": int64(3600),
 	}}
 	for _, name := range []string{"web", "preview"} {
-		s.create(&corev1.Service{ObjectMeta: s.named(name), Spec: corev1.ServiceSpec{Selector: d.Labels, Ports: []corev1.ServicePort{{Port: 80}}}})
+		spec := corev1.ServiceSpec{Selector: d.Labels, Ports: []corev1.ServicePort{{Port: 80}}}
+		s.create(&corev1.Service{ObjectMeta: s.named(name), Spec: spec})
 	}
 	old := s.running(r)
 	s.adoptForReleases()
