@@ -96,7 +96,7 @@ func (d decision) step() Step {
 }
 
 // act maps each situation to its action.
-func (d decision) act() Step { //nolint:gocyclo // One case for each situation.
+func (d decision) act() Step {
 	switch d.Situation {
 	case assess.Unknown:
 		return Step{Need: d.Need}
