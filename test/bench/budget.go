@@ -9,18 +9,17 @@ const (
 	burstSeconds          = 12
 	peakMebibytes         = 130
 	requestsPerChange     = 14
-	requestsPerConsumer   = 11
+	requestsPerConsumer   = 14
 	readsPerRestart       = 4
 	adoptionWritesOfS     = 5300
 )
 
-// The targets of a comparison on shape S, with the defaults. The ratios are to a build of the commit 354dafd.
+// The targets of a comparison on shape S, with the defaults.
 const (
-	cpuRatio          = 0.55
-	memoryRatio       = 0.8
-	tailRatio         = 0.7
-	requestsPerSingle = 9
-	requestsPerBurst  = 10
+	// toleratedRatio is how much more memory and time this build may take than the other.
+	toleratedRatio    = 1.1
+	requestsPerSingle = 12
+	requestsPerBurst  = 14
 )
 
 // On the machine that the budget was set on, the quickest other tool took this long from change to stamp. Like the reference

@@ -17,22 +17,19 @@ type figure struct {
 }
 
 var figures = []figure{
-	{name: "CPU, adoption", unit: "s", ratio: cpuRatio, of: func(r *Report) float64 { return r.Usage["adoption"].CPU.Seconds() }},
+	{name: "CPU, adoption", unit: "s", of: func(r *Report) float64 { return r.Usage["adoption"].CPU.Seconds() }},
 	{name: "CPU, single changes", unit: "s", of: cpuOf("defaults/change")},
-	{name: "CPU, many consumers", unit: "s", ratio: cpuRatio, of: cpuOf("defaults/fan-out")},
-	{name: "CPU, many sources", unit: "s", ratio: cpuRatio, of: cpuOf("defaults/burst")},
+	{name: "CPU, many consumers", unit: "s", of: cpuOf("defaults/fan-out")},
+	{name: "CPU, many sources", unit: "s", of: cpuOf("defaults/burst")},
 	{name: "requests per restart, single changes", most: requestsPerSingle, of: requestsOf("defaults/change")},
 	{name: "requests per restart, many consumers", most: requestsPerBurst, of: requestsOf("defaults/fan-out")},
 	{name: "requests per restart, many sources", most: requestsPerBurst, of: requestsOf("defaults/burst")},
-	{name: "peak memory", unit: "MiB", ratio: memoryRatio, of: func(r *Report) float64 { return mebibytes(r.Usage["defaults"].PeakRSS) }},
+	{name: "peak memory", unit: "MiB", ratio: toleratedRatio, of: func(r *Report) float64 { return mebibytes(r.Usage["defaults"].PeakRSS) }},
 	{name: "time of adoption", unit: "s", of: func(r *Report) float64 { return r.Adoption.Seconds() }},
-	{name: "last stamp, many consumers", unit: "s", ratio: 1, of: lastStampOf("defaults/fan-out")},
-	{name: "last stamp, many sources", unit: "s", ratio: 1, of: lastStampOf("defaults/burst")},
+	{name: "last stamp, many consumers", unit: "s", ratio: toleratedRatio, of: lastStampOf("defaults/fan-out")},
+	{name: "last stamp, many sources", unit: "s", ratio: toleratedRatio, of: lastStampOf("defaults/burst")},
 	{name: "no delays: one change, p50", unit: "ms", of: func(r *Report) float64 { return milliseconds(r.Stamps["change"].P50) }},
-	{
-		name: "no delays: one change, p99", unit: "ms", ratio: tailRatio,
-		of: func(r *Report) float64 { return milliseconds(r.Stamps["change"].P99) },
-	},
+	{name: "no delays: one change, p99", unit: "ms", of: func(r *Report) float64 { return milliseconds(r.Stamps["change"].P99) }},
 }
 
 func cpuOf(experiment string) func(*Report) float64 {

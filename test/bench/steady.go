@@ -29,7 +29,8 @@ func adoption(ctx context.Context, b *bench) error {
 	}
 	b.report.Traffic["adoption"], b.report.Adoption = traffic, took
 	b.report.add("adoption", "until every workload is settled", took.Seconds(), "s").within(20, PaceTypical)
-	b.report.add("adoption", "reads", float64(traffic.Reads()), "").atMost(float64(b.shape.Sources() + constantReads))
+	snapshots := 2 * b.shape.Workloads() // The Pods and the revisions of each.
+	b.report.add("adoption", "reads", float64(traffic.Reads()), "").atMost(float64(b.shape.Sources() + snapshots + constantReads))
 	b.report.add("adoption", "writes", float64(traffic.Writes()), "").atMost(adoptionWrites(b.shape))
 	return b.reportUsage("adoption")
 }
