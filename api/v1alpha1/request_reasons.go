@@ -156,10 +156,16 @@ const (
 	// change crashes, or runs for a minute without becoming ready.
 	// Do: Nothing.
 	ReasonRolloutInProgress = "RolloutInProgress"
-	// ReasonRolloutBlocked (WaitingForRollout): no Pod of the current rollout can start, for example because its image does not exist.
-	// KICK does not restart, so that `kubectl rollout undo` still returns to the revision that worked.
+	// ReasonRolloutBlocked (WaitingForRollout): no Pod of the current rollout can start, for example because its image does not exist,
+	// or an old Pod that is down blocks its StatefulSet. KICK does not restart, so that `kubectl rollout undo` still returns to the
+	// revision that worked.
 	// Ends: When the workload is fixed or rolled back. KICK then restarts the Pods that lack the change.
 	// Do: Fix what the message names, or run `kubectl rollout undo`. `kubectl kick restart` does not wait.
+	//
+	// ReasonRolloutBlocked (Executing): KICK's restart cannot go on. Its new Pods cannot start, a StatefulSet or an Argo Rollout does not
+	// replace a Pod that is down, or the gate blocks the correction for a new Pod that does not get ready.
+	// Ends: When the obstacle is gone. Without progress for `restart.rolloutDeadline`, the request fails.
+	// Do: Do what the message says, such as deleting the Pod that it names.
 	ReasonRolloutBlocked = "RolloutBlocked"
 	// ReasonPaused (WaitingForRollout): the Deployment is paused, so KICK does not stamp it.
 	// Ends: When somebody resumes the Deployment.

@@ -44,7 +44,7 @@ const (
 	Paused
 	// OtherRollout: a rollout that the request does not follow has to end first.
 	OtherRollout
-	// Blocked: Pods lack changes, and the Pods of the current rollout cannot start, whatever the sources contain.
+	// Blocked: Pods lack changes, and the current rollout cannot go on, whatever the sources contain.
 	Blocked
 	// OwnRollout: the workload controller replaces the Pods for KICK's stamp.
 	OwnRollout
@@ -87,6 +87,7 @@ type Assessment struct {
 	Progress Progress
 	// Crashing is true if Pods of KICK's own restart crash.
 	Crashing bool
+	Impasse  Impasse
 	// TemplateUsedElsewhere is true if another workload runs the template. Sentence then names that workload.
 	TemplateUsedElsewhere bool
 
@@ -114,6 +115,8 @@ type Due struct {
 	Brings freshness.Changes
 	// Urgent is true if Pods fail, since the change may fix them.
 	Urgent bool
+	// MayFix is true if the restart interrupts KICK's own rollout because its new Pods fail.
+	MayFix bool
 	// Health is the state of the workload before the restart. It is nil if the restart is responsible for every Pod.
 	Health *v1alpha1.Health
 	// Certificate is the certificate that the stale Pods run on, nil if no renewal waits. Renews is true if the restart would deliver
@@ -178,7 +181,7 @@ func unstamped(s *subject) Assessment {
 	case s.Rollout.Paused:
 		return unlessFresh(s, Paused)
 	default:
-		return otherRollout(s)
+		return unlessBlocked(otherRollout(s))
 	}
 }
 

@@ -37,8 +37,9 @@ func ownRollout(s *subject) Assessment {
 	}
 	mayFix, lookAgain := fixDue(s, stale)
 	if mayFix || manualOvertakes(s) {
-		a.Situation = Overtaking
-		return needsRestart(a, stale)
+		a = needsRestart(a, stale)
+		a.Situation, a.MayFix = Overtaking, mayFix
+		return a
 	}
 	a.LookAt = instant.Earliest(a.LookAt, lookAgain)
 	return a
@@ -60,7 +61,7 @@ func underWay(s *subject) Assessment {
 	if a.Crashing = crashes; s.anyNew(unready) {
 		a.LookAt = instant.Earliest(a.LookAt, s.now.Add(lookForCrash))
 	}
-	return a
+	return withImpasse(a)
 }
 
 // replacement follows a rollout whose Pods somebody else replaces, so it has no deadline. Pods that come later start with the current

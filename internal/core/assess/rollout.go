@@ -26,14 +26,10 @@ func otherRollout(s *subject) Assessment {
 		return s.until(OtherRollout, pace.again)
 	}
 	mayFix, lookAgain := fixDue(s, stale)
-	switch {
-	case mayFix, replacesNoPod(s, stale):
+	if mayFix || replacesNoPod(s, stale) {
 		return needsRestart(s.is(Stale), stale)
-	case s.facts.Obstacle.Asked && s.anyNew(cannotStart) && !s.anyNew(reachedSources): // The rollout has stood still for a while.
-		return s.until(Blocked, s.now.Add(stillness))
-	default:
-		return s.until(OtherRollout, instant.Earliest(pace.again, lookAgain))
 	}
+	return s.until(OtherRollout, instant.Earliest(pace.again, lookAgain))
 }
 
 // replacesNoPod reports whether a workload is incomplete only because it is scaling up or has failing Pods. No rollout is then going to
@@ -50,9 +46,9 @@ func replacesNoPod(s *subject, stale freshness.Lines) bool {
 // overStuck restarts over a stuck rollout, unless none of its Pods has come as far as reading the sources. A person may do so anyway.
 func overStuck(s *subject, stale freshness.Lines) Assessment {
 	if s.anyNew(reachedSources) || manualOvertakes(s) {
-		return needsRestart(s.is(Stale), stale)
+		return withImpasse(needsRestart(s.is(Stale), stale))
 	}
-	return s.until(Blocked, s.now.Add(stillness))
+	return withImpasse(s.until(Blocked, s.now.Add(stillness)))
 }
 
 // otherStuck restarts over a stuck rollout if a change is newer than its template and a Pod lacks that change. The age of the template is

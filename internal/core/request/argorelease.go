@@ -25,7 +25,11 @@ func (d decision) argoRelease() *argo.Release {
 	}
 	quiet, _ := d.facts.Scope.Quiet()
 	change := argo.Change{At: changes.Latest(), Quiet: quiet, DeployedSince: deployedSince(d.before.Waited)}
-	return d.facts.Eviction.ReleaseOf(change, d.before.ArgoRelease)
+	release := d.facts.Eviction.ReleaseOf(change, d.before.ArgoRelease)
+	if release != nil && d.Impasse.CannotStart { // No promotion is going to come.
+		release.Failed = true
+	}
+	return release
 }
 
 func deployedSince(waited *v1alpha1.Wait) time.Time {

@@ -26,7 +26,19 @@ const (
 	rolloutBlocked = "no Pod of the current rollout has started, and a restart cannot change that; fix the workload or run " +
 		"kubectl rollout undo, and KICK restarts the Pods that still need it: %s"
 	podsCrashing = "new Pods crash since the restart; if the change is the cause, correct the source and KICK restarts again: %s"
+	blockedByPod = "the workload's controller replaces no Pod while Pod %s is not ready; delete that Pod: %s"
 )
+
+// fixIsBlocked has a place for the message of the gate.
+const fixIsBlocked = "a new Pod does not get ready, and the restart for a newer change is blocked: %s"
+
+// impasse says why the rollout cannot go on, and what to do.
+func (d decision) impasse() string {
+	if pod := d.Impasse.Pod; pod != "" {
+		return fmt.Sprintf(blockedByPod, pod, awaited(d.facts))
+	}
+	return fmt.Sprintf(rolloutBlocked, awaited(d.facts))
+}
 
 // anyToolsRemedy is for a tool whose manifest shows no cause. An exclusion alone does not help against a tool that replaces the workload.
 const anyToolsRemedy = "if a tool did that, stop it from replacing the workload (Replace=true, force) and drop an empty annotations: " +

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -125,7 +126,7 @@ func (d decision) act() Step {
 	case assess.OtherRollout:
 		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, awaited(d.facts))
 	case assess.Blocked:
-		return d.wait(stored.RolloutBlocked.Phase, stored.RolloutBlocked.Reason, fmt.Sprintf(rolloutBlocked, awaited(d.facts)))
+		return d.wait(stored.RolloutBlocked.Phase, stored.RolloutBlocked.Reason, d.impasse())
 	case assess.OwnRollout:
 		return d.follow()
 	case assess.PausedMidway:
@@ -187,6 +188,9 @@ func (d decision) interrupt() Step {
 		return tried
 	}
 	step := d.follow()
+	if fixBlocked := d.MayFix && meta.IsStatusConditionTrue(tried.Status.Conditions, v1alpha1.ConditionStalled); fixBlocked && !d.Crashing {
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(fixIsBlocked, tried.Status.Ready().Message))
+	}
 	step.RecheckAt = instant.Earliest(step.RecheckAt, tried.RecheckAt)
 	return step
 }
@@ -196,6 +200,8 @@ func (d decision) follow() Step {
 	switch {
 	case d.Crashing:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(podsCrashing, awaited(d.facts)))
+	case d.Impasse != assess.Impasse{}:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, d.impasse())
 	case d.Progress.Followed:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, awaited(d.facts))
 	default:

@@ -11,7 +11,7 @@ import (
 )
 
 // besideRisk leaves out the fields that do not depend on the progress of a rollout.
-var besideRisk = cmpopts.IgnoreFields(rollout.State{}, "Replicas", "Surges", "Keeps", "Filling", "Unordered")
+var besideRisk = cmpopts.IgnoreFields(rollout.State{}, "Replicas", "Surges", "Keeps", "Filling", "Unordered", "Ordered")
 
 func TestOnlyARollingDeploymentKeepsItsOldPodsServing(t *testing.T) {
 	recreate := func(d *appsv1.Deployment) { d.Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType }

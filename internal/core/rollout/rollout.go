@@ -40,6 +40,8 @@ type State struct {
 	Filling bool
 	// Unordered is true if a rollout takes the last Pod even while earlier ones are down (a StatefulSet with parallel Pods).
 	Unordered bool
+	// Ordered is true if a rollout replaces no Pod while one is not ready, not even that Pod (any other StatefulSet).
+	Ordered bool
 	// Available: some Pod is available, so all its containers run.
 	Available bool
 	// Message says in words what an incomplete rollout waits for.

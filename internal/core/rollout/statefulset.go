@@ -15,6 +15,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 		Partial:  partition(set) > 0, Available: set.Status.ReadyReplicas > 0,
 		Replicas: ptr.Deref(set.Spec.Replicas, 1), Unordered: set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
 	}
+	state.Ordered = !state.Unordered
 	status := &set.Status
 	desired := state.Replicas
 	due := max(0, desired-partition(set))
