@@ -40,6 +40,7 @@ type judge struct {
 	// tale is what has happened, and failure the first broken promise.
 	tale    []func() string
 	failure string
+	activity
 }
 
 func newJudge(t reporter, c *cluster) *judge {

@@ -131,6 +131,10 @@ func (p *pod) startEach(down []*container) {
 		p.rest()
 		return
 	}
+	if p.revision.id.missing {
+		p.failPull(down)
+		return
+	}
 	k, next := down[0], func() { p.startEach(down[1:]) }
 	p.kill(k, func() { p.pull(k, func() { p.create(k, next) }) })
 }
@@ -225,6 +229,7 @@ func (p *pod) start(k *container, reads []reading) {
 	c.judge.tell("%s: container %s of %s starts, revision %s", p.w.key, k.name, p.name, p.revision.name)
 	c.judge.started(p, k)
 	p.after(noticing, p.look)
+	p.parse(k)
 	if k.initial {
 		p.after(p.w.pace.initial, func() {
 			if k.running && k.restarts == restarts {
@@ -246,11 +251,10 @@ func (p *pod) probe() {
 	switch {
 	case p.ready || p.probing || !slices.EqualFunc(p.containers, p.published, serves):
 	case p.w.pace.stuck:
-		p.probing = true
-		p.after(time.Minute, func() {
-			p.probing = false
-			p.probe()
-		})
+		p.probeAfter(time.Minute)
+	case p.misconfigured():
+	case p.refused():
+		p.probeAfter(reconnect)
 	default:
 		p.setReady(true)
 	}

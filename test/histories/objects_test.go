@@ -38,6 +38,7 @@ func (w *workload) object() client.Object {
 	if name := w.spec.declared; name != (deps.Source{}) {
 		metav1.SetMetaDataAnnotation(&meta, "kick.dev/extra-sources", strings.ToLower(string(name.Kind))+"/"+name.Name)
 	}
+	w.c.chart.describeWorkload(w, &meta)
 	switch w.key.kind {
 	case v1alpha1.Deployment:
 		return w.deployment(meta)
@@ -91,6 +92,9 @@ func (w *workload) statefulSet(meta metav1.ObjectMeta) *appsv1.StatefulSet {
 			ReadyReplicas: w.status.ready, AvailableReplicas: w.status.ready,
 			CurrentRevision: w.status.currentRevision, UpdateRevision: w.status.updateRevision,
 		},
+	}
+	if w.parallel {
+		s.Spec.PodManagementPolicy = appsv1.ParallelPodManagement
 	}
 	s.Spec.UpdateStrategy.Type = appsv1.RollingUpdateStatefulSetStrategyType
 	if w.spec.onDelete {

@@ -17,6 +17,8 @@ func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (
 	switch {
 	case !v.rules.act(), c.denies, w.spec.paused, c.missesSource(w), w.againstEviction(v.rules) != "":
 		return since, false
+	case c.chart.owns(w) && (c.chart.busy || w.lacksRejectedChange()):
+		return since, false // I10 says when the wait for Helm has to end.
 	case !binding.open(c.now), !binding.reconciled(c.owners[w.key]):
 		return since, false
 	case w.spec.onDelete && w.kicks.value != "" && w.spec.id.stamp == w.kicks.value:

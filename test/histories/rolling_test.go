@@ -197,8 +197,8 @@ func (w *workload) syncStatefulSet(update *revision) {
 			return
 		}
 		if !p.ready {
-			// Pods are made in order; an old one that is not ready is still replaced below.
-			if p.revision == update || w.spec.onDelete {
+			// Pods are made in order; an old one that is not ready is still replaced below, unless it is broken.
+			if p.revision == update || w.spec.onDelete || p.blocksItsSet() {
 				return
 			}
 		}

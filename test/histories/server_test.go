@@ -47,6 +47,8 @@ type cluster struct {
 	history   map[deps.Source][]change
 	workloads map[workloadKey]*workload
 	owners    map[workloadKey]reconciling
+	// chart is the release of Helm, nil for none.
+	chart *chart
 	// contentAt and stateAt give the content version of a source and the state of a workload for each resourceVersion.
 	contentAt map[string]int
 	stateAt   map[string]snapshot
@@ -103,6 +105,9 @@ func kindOf(object runtime.Object) string {
 	if metadata, ok := object.(*metav1.PartialObjectMetadata); ok {
 		return metadata.Kind
 	}
+	if list, ok := object.(*metav1.PartialObjectMetadataList); ok {
+		return strings.TrimSuffix(list.Kind, "List")
+	}
 	return strings.TrimSuffix(reflect.TypeOf(object).Elem().Name(), "List")
 }
 
@@ -127,7 +132,9 @@ func (s store) List(_ context.Context, list client.ObjectList, options ...client
 	wanted := (&client.ListOptions{}).ApplyOptions(options)
 	var items []runtime.Object
 	for _, object := range s.all(kindOf(list)) {
-		if wanted.Namespace == "" || wanted.Namespace == object.GetNamespace() {
+		inNamespace := wanted.Namespace == "" || wanted.Namespace == object.GetNamespace()
+		selected := wanted.LabelSelector == nil || wanted.LabelSelector.Matches(labels.Set(object.GetLabels()))
+		if inNamespace && selected {
 			items = append(items, object.DeepCopyObject())
 		}
 	}

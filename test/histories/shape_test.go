@@ -140,14 +140,17 @@ type templateID struct {
 	shape int
 	image int
 	stamp string
+	// missing is true if the image does not exist.
+	missing bool
 }
 
 // pullsAlways reports whether images are pulled before each run of a container.
 func (id templateID) pullsAlways() bool { return id.image%2 == 1 }
 
 // template makes the Pod template.
-func (w *workload) template() corev1.PodTemplateSpec {
-	id := w.inTemplate(w.spec.id)
+func (w *workload) template() corev1.PodTemplateSpec { return w.templateOf(w.inTemplate(w.spec.id)) }
+
+func (w *workload) templateOf(id templateID) corev1.PodTemplateSpec {
 	s := shapes[id.shape]
 	template := corev1.PodTemplateSpec{}
 	template.Labels = w.podLabels()
@@ -157,6 +160,9 @@ func (w *workload) template() corev1.PodTemplateSpec {
 	spec := &template.Spec
 	container := func(name string) corev1.Container {
 		c := corev1.Container{Name: name, Image: fmt.Sprintf("image:%d", id.image), ImagePullPolicy: corev1.PullIfNotPresent}
+		if id.missing {
+			c.Image += "-missing"
+		}
 		if id.pullsAlways() {
 			c.ImagePullPolicy = corev1.PullAlways
 		}

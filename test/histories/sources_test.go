@@ -140,6 +140,7 @@ func (c *cluster) sourceMoved(name deps.Source, s *source) {
 		Namespace: namespace, Name: name.Name, UID: s.uid, Labels: s.labels, CreationTimestamp: inSeconds(s.created),
 		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "editor", Time: new(inSeconds(s.written))}},
 	}
+	c.chart.describeSource(name, s, &meta)
 	var object client.Object = &corev1.ConfigMap{ObjectMeta: meta, Data: s.data, Immutable: new(c.sealed[name])}
 	if name.Kind == v1alpha1.Secret {
 		data := map[string][]byte{}

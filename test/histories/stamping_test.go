@@ -16,6 +16,7 @@ import (
 // weigh checks a stamp when it is decided. A manager may decide on an outdated cache, so a broken promise is only an objection so far.
 func (j *judge) weigh(d *decision) {
 	j.permitted(d)
+	j.notEarly(d)
 	j.evictable(d)
 	j.obeysCluster(d)
 	j.limited(d)
@@ -120,7 +121,8 @@ func holdsSlot(s *v1alpha1.KickRequestStatus) bool {
 }
 
 func rollsOut(s *v1alpha1.KickRequestStatus) bool {
-	return reasonOf(s) == v1alpha1.ReasonRollingOut || reasonOf(s) == v1alpha1.ReasonPodsCrashing
+	reasons := []string{v1alpha1.ReasonRollingOut, v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutBlocked}
+	return s.Phase == v1alpha1.PhaseExecuting && slices.Contains(reasons, reasonOf(s))
 }
 
 // mayFix reports whether a Pod of the present template has crashed or has been starting for a minute, and may lack a change.

@@ -48,6 +48,10 @@ type workload struct {
 	redirected string
 	// noted are the replicas that the controller of a Deployment has scaled its ReplicaSets for.
 	noted int32
+	// server is the workload that has to accept the password of a new Pod, nil for none.
+	server *workload
+	// parallel is the podManagementPolicy of a StatefulSet.
+	parallel bool
 
 	// What only the truth knows.
 	changedAt     time.Time // of the template
@@ -63,6 +67,11 @@ type workload struct {
 	steps                       rollout.Progress
 	steppedAt, shrunkAt, leftAt time.Time
 	bornFresh                   bool // after all its sources were observed, and nothing has happened since
+	// deployedAt is when a team last gave the workload a new image.
+	deployedAt time.Time
+	// accountedAt is when the request last named a true cause for a long wait.
+	accountedAt time.Time
+	unreleased  map[deps.Source]unreleased
 	dealings
 }
 

@@ -1,0 +1,292 @@
+package histories
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// Helm, in the order of its upgrade and rollback actions. It stores a revision at the start, before each hook and at the end.
+
+const (
+	// roundTrip is how long one request of Helm takes.
+	roundTrip = 40 * time.Millisecond
+	// helmTimeout is the default of --timeout, and helmPoll how often Helm looks at what it waits for.
+	helmTimeout, helmPoll = 5 * time.Minute, 2 * time.Second
+)
+
+// chart is an installed release of Helm. It owns the Secret db, the ConfigMap and some workloads.
+type chart struct {
+	c         *cluster
+	name      string
+	workloads []*workload
+	// hooked holds the sources that are pre-upgrade hooks. The manifest has the others.
+	hooked    map[deps.Source]bool
+	revisions []*chartRevision
+	// written is what Helm has last written to each source, and appliedAt when an apply has last changed each workload.
+	written   map[deps.Source]map[string]string
+	appliedAt map[*workload]time.Time
+	// busy is true while the command runs, and applied once it has applied the manifest.
+	busy, applied bool
+	// rejected is true if the last upgrade has failed.
+	rejected bool
+}
+
+var chartSources = []deps.Source{db, cfg}
+
+// values is what a revision renders.
+type values struct {
+	content   map[deps.Source]map[string]string
+	templates map[*workload]templateID
+}
+
+type chartRevision struct {
+	values
+	number              int
+	status, description string
+	hooks               []hook
+	manifest            string
+	began               time.Time
+	// returnsTo is the target of a rollback, zero for other revisions.
+	returnsTo int
+}
+
+// hook is a source or a Job that Helm creates outside the manifest.
+type hook struct {
+	event string
+	// source is zero for a Job.
+	source deps.Source
+	job
+	phase          string
+	started, ended time.Time
+}
+
+// job is the work of a hook. The zero value stands for no hook.
+type job struct {
+	lasts time.Duration
+	fails bool
+	// awaitsKICK makes the Job run kubectl kick wait for every workload of the chart.
+	awaitsKICK bool
+}
+
+const preUpgrade, postUpgrade = "pre-upgrade", "post-upgrade"
+
+// upgrade is a call of helm upgrade.
+type upgrade struct {
+	values
+	pre, post      job
+	wait, rollBack bool
+	// between is how long Helm applies other objects, after the sources and before the workloads.
+	between time.Duration
+}
+
+// install makes Helm the owner of workloads and sources that exist.
+func (c *cluster) install(hooked map[deps.Source]bool, workloads ...*workload) *chart {
+	ch := &chart{c: c, name: "shop", workloads: workloads, hooked: hooked, appliedAt: map[*workload]time.Time{}}
+	c.chart, ch.written = ch, ch.present().content
+	r := ch.begin(&chartRevision{values: ch.present(), status: "deployed", hooks: ch.hooksOf(upgrade{})})
+	for i := range r.hooks {
+		r.hooks[i].phase, r.hooks[i].started, r.hooks[i].ended = "Succeeded", c.now, c.now
+	}
+	for _, name := range chartSources {
+		c.sourceMoved(name, c.sources[name])
+	}
+	for _, w := range workloads {
+		ch.appliedAt[w] = w.created
+		w.moved()
+	}
+	ch.end(r, "deployed", "Install complete")
+	return ch
+}
+
+// owns reports whether there is a chart, and it has the workload.
+func (ch *chart) owns(w *workload) bool { return ch != nil && slices.Contains(ch.workloads, w) }
+
+// present returns values that change nothing.
+func (ch *chart) present() values {
+	v := values{map[deps.Source]map[string]string{}, map[*workload]templateID{}}
+	for _, name := range chartSources {
+		v.content[name] = ch.c.former(name, 0)
+	}
+	for _, w := range ch.workloads {
+		v.templates[w] = w.spec.id.unstamped()
+	}
+	return v
+}
+
+func (id templateID) unstamped() templateID {
+	id.stamp = ""
+	return id
+}
+
+func (ch *chart) hooksOf(u upgrade) (hooks []hook) {
+	for _, name := range chartSources {
+		if ch.hooked[name] {
+			hooks = append(hooks, hook{event: preUpgrade, source: name})
+		}
+	}
+	if u.pre != (job{}) {
+		hooks = append(hooks, hook{event: preUpgrade, job: u.pre})
+	}
+	if u.post != (job{}) {
+		hooks = append(hooks, hook{event: postUpgrade, job: u.post})
+	}
+	return hooks
+}
+
+func (ch *chart) begin(r *chartRevision) *chartRevision {
+	r.number, r.began = len(ch.revisions)+1, ch.c.now
+	ch.revisions, ch.busy, ch.applied = append(ch.revisions, r), true, false
+	ch.store(r)
+	return r
+}
+
+func (ch *chart) end(r *chartRevision, status, description string) {
+	if former := ch.deployed(); status == "deployed" && former != r {
+		former.status = "superseded"
+		ch.store(former)
+	}
+	r.status, r.description, ch.busy = status, description, false
+	ch.store(r)
+}
+
+// deployed is the last revision that has succeeded.
+func (ch *chart) deployed() *chartRevision {
+	return ch.revisions[slices.IndexFunc(ch.revisions, func(r *chartRevision) bool { return r.status == "deployed" })]
+}
+
+// upgrade runs the command, unless another one is running.
+func (ch *chart) upgrade(u upgrade) {
+	if ch.busy {
+		return
+	}
+	r := ch.begin(&chartRevision{values: u.values, status: "pending-upgrade", description: "Preparing upgrade", hooks: ch.hooksOf(u)})
+	fail := func() {
+		ch.end(r, "failed", `Upgrade "shop" failed`)
+		if ch.rejected = true; u.rollBack {
+			ch.busy = true
+			ch.c.after(5*roundTrip, func() { ch.rollBack(r, u) })
+		}
+	}
+	succeed := func() {
+		ch.end(r, "deployed", "Upgrade complete")
+		ch.rejected = false
+	}
+	ch.runHooks(r, preUpgrade, fail, func() {
+		ch.apply(r, u, fail, func() { ch.runHooks(r, postUpgrade, fail, succeed) })
+	})
+}
+
+// rollBack applies the manifest of the last good revision. Its record has that revision's hooks with their old results. None of them runs.
+func (ch *chart) rollBack(failed *chartRevision, u upgrade) {
+	good := ch.deployed()
+	description := fmt.Sprintf("Rollback to %d", good.number)
+	r := ch.begin(&chartRevision{
+		values: good.values, status: "pending-rollback", description: description, hooks: good.hooks, returnsTo: good.number,
+	})
+	for _, name := range chartSources {
+		if content := ch.c.content(name).data; ch.hooked[name] && maps.Equal(content, failed.content[name]) {
+			ch.withhold(name)
+		}
+	}
+	ch.apply(r, u, func() { ch.end(r, "failed", `Release "shop" failed`) }, func() { ch.end(r, "deployed", description) })
+}
+
+// runHooks runs the hooks of an event that have not run yet.
+func (ch *chart) runHooks(r *chartRevision, event string, fail, then func()) {
+	i := slices.IndexFunc(r.hooks, func(h hook) bool { return h.event == event && h.phase == "" })
+	if i < 0 {
+		ch.releaseUnchanged(r)
+		ch.c.after(roundTrip, then)
+		return
+	}
+	h := &r.hooks[i]
+	failed := func() {
+		h.phase, h.ended = "Failed", ch.c.now
+		fail()
+	}
+	succeeded := func() {
+		h.phase, h.ended = "Succeeded", ch.c.now
+		ch.runHooks(r, event, fail, then)
+	}
+	if h.source != (deps.Source{}) {
+		ch.c.remove(h.source) // The default policy of a hook is before-hook-creation.
+	}
+	h.phase, h.started = "Running", ch.c.now
+	ch.store(r)
+	ch.c.after(roundTrip+h.lasts, func() {
+		switch {
+		case h.source != (deps.Source{}):
+			ch.write(h.source, r.content[h.source])
+			succeeded()
+		case h.fails:
+			failed()
+		case h.awaitsKICK:
+			ch.await((*workload).delivered, failed, succeeded)
+		default:
+			succeeded()
+		}
+	})
+}
+
+// apply writes the sources of the manifest, and then the workloads. It leaves the restartedAt annotation and the replicas alone.
+func (ch *chart) apply(r *chartRevision, u upgrade, fail, then func()) {
+	c := ch.c
+	for _, name := range chartSources {
+		if !ch.hooked[name] {
+			ch.write(name, r.content[name])
+		}
+	}
+	ch.releaseUnchanged(r)
+	c.after(roundTrip+u.between, func() {
+		for _, w := range ch.workloads {
+			if id := r.templates[w]; id != w.spec.id.unstamped() {
+				id.stamp, ch.appliedAt[w], w.bornFresh = w.spec.id.stamp, c.second(), false
+				w.respec(func(s *workloadSpec) { s.id = id })
+			}
+			ch.release(w, r)
+		}
+		c.judge.tell("Helm has applied revision %d", r.number)
+		c.judge.touch()
+		ch.applied = true
+		ch.await(func(w *workload) bool { return !u.wait || w.atRest() }, fail, then)
+	})
+}
+
+// write gives a source the content of a revision.
+func (ch *chart) write(name deps.Source, data map[string]string) {
+	changes := !maps.Equal(ch.c.former(name, 0), data)
+	if changes || ch.c.sources[name] == nil {
+		ch.written[name] = data
+		ch.c.write(name, data)
+	}
+	if changes {
+		ch.c.judge.edited()
+		ch.withhold(name)
+	}
+}
+
+// await waits until something holds for all workloads, or Helm gives up.
+func (ch *chart) await(holds func(*workload) bool, fail, then func()) {
+	end := ch.c.now.Add(helmTimeout)
+	var poll func()
+	poll = func() {
+		switch {
+		case !slices.ContainsFunc(ch.workloads, func(w *workload) bool { return !holds(w) }):
+			then()
+		case ch.c.now.After(end):
+			fail()
+		default:
+			ch.c.after(helmPoll, poll)
+		}
+	}
+	poll()
+}
+
+// delivered reports whether all Pods are ready, and have the present content of the chart's sources.
+func (w *workload) delivered() bool {
+	return w.atRest() && !slices.ContainsFunc(w.lacks(), func(o comparison) bool { return slices.Contains(chartSources, o.source) })
+}

@@ -1,0 +1,196 @@
+package histories
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// The objects that Helm 4 writes, with server-side apply. The model spells them out, so that they do not depend on how KICK reads them.
+
+type fields = map[string]any
+
+// store writes the record of a revision.
+func (ch *chart) store(r *chartRevision) {
+	c := ch.c
+	record := &corev1.Secret{Type: "helm.sh/release.v1", Data: map[string][]byte{"release": pack(ch.record(r))}}
+	record.Namespace, record.Name = namespace, fmt.Sprintf("sh.helm.release.v1.%s.v%d", ch.name, r.number)
+	record.Labels = map[string]string{"owner": "helm", "name": ch.name, "status": r.status, "version": strconv.Itoa(r.number)}
+	record.ManagedFields = helmsEntry(metav1.ManagedFieldsOperationUpdate, c.second(), `{"f:data":{".":{},"f:release":{}},"f:type":{}}`)
+	when := "createdAt"
+	if present := c.objects[addressOf(record)]; present != nil {
+		when, record.UID, record.CreationTimestamp = "modifiedAt", present.GetUID(), present.GetCreationTimestamp()
+	}
+	record.Labels[when] = strconv.FormatInt(c.now.Unix(), 10)
+	var phases []string
+	for _, h := range r.hooks {
+		phases = append(phases, h.event+" "+h.name()+": "+h.phase)
+	}
+	c.judge.tell("Helm stores revision %d as %s %q", r.number, r.status, phases)
+	c.judge.touch()
+	c.disturb(rollbackPause)
+	c.put(record)
+}
+
+// rollbackPause is how long KICK may expect a rollback after a failure.
+const rollbackPause = 10 * time.Second
+
+// packer is shared, because a new one allocates a megabyte.
+var packer = must(gzip.NewWriterLevel(nil, gzip.BestSpeed))
+
+func pack(record fields) []byte {
+	var packed bytes.Buffer
+	packer.Reset(&packed)
+	must(packer.Write(encode(record)))
+	must(0, packer.Close())
+	return base64.StdEncoding.AppendEncode(nil, packed.Bytes())
+}
+
+func (ch *chart) record(r *chartRevision) fields {
+	hooks := make([]fields, len(r.hooks))
+	for i, h := range r.hooks {
+		run := fields{"phase": h.phase}
+		if !h.started.IsZero() {
+			run["started_at"] = h.started
+		}
+		if !h.ended.IsZero() {
+			run["completed_at"] = h.ended
+		}
+		object := ch.hookObject(h, r)
+		hooks[i] = fields{
+			"name": h.name(), "kind": object["kind"], "path": "shop/templates/" + h.name() + ".yaml", "manifest": string(must(yaml.Marshal(object))),
+			"events": h.events(), "last_run": run, "weight": i,
+		}
+	}
+	if r.manifest == "" {
+		r.manifest = ch.manifest(r)
+	}
+	info := fields{"first_deployed": ch.revisions[0].began, "last_deployed": r.began, "status": r.status, "description": r.description}
+	if r.returnsTo > 0 {
+		info["rollback_revision"] = r.returnsTo
+	}
+	return fields{
+		"name": ch.name, "namespace": namespace, "version": r.number, "apply_method": "ssa", "manifest": r.manifest, "hooks": hooks,
+		"info":   info,
+		"chart":  fields{"metadata": fields{"name": "shop", "version": "1.0.0", "apiVersion": "v2"}},
+		"config": fields{"password": r.content[db]["a"]},
+	}
+}
+
+func (ch *chart) manifest(r *chartRevision) string {
+	var manifest strings.Builder
+	add := func(name string, object fields) {
+		fmt.Fprintf(&manifest, "---\n# Source: shop/templates/%s.yaml\n%s", name, must(yaml.Marshal(object)))
+	}
+	for _, name := range chartSources {
+		if !ch.hooked[name] {
+			add(name.Name, sourceManifest(name, r.content[name], nil))
+		}
+	}
+	for _, w := range ch.workloads {
+		add(w.key.name, fields{
+			"apiVersion": w.key.kind.GroupVersion().String(), "kind": w.key.kind, "metadata": fields{"name": w.key.name},
+			"spec": fields{"selector": w.selector(), "template": w.templateOf(r.templates[w])},
+		})
+	}
+	return manifest.String()
+}
+
+func sourceManifest(name deps.Source, content, annotations map[string]string) fields {
+	data := maps.Clone(content)
+	if name.Kind == v1alpha1.Secret {
+		for key, value := range content {
+			data[key] = base64.StdEncoding.EncodeToString([]byte(value))
+		}
+	}
+	meta := metav1.ObjectMeta{Name: name.Name, Annotations: annotations}
+	return fields{"apiVersion": "v1", "kind": name.Kind, "metadata": meta, "data": data}
+}
+
+func (h hook) name() string {
+	if h.source != (deps.Source{}) {
+		return h.source.Name
+	}
+	return h.event + "-job"
+}
+
+func (h hook) events() []string {
+	return []string{strings.Replace(h.event, "upgrade", "install", 1), h.event}
+}
+
+func (h hook) annotations() map[string]string {
+	return map[string]string{"helm.sh/hook": strings.Join(h.events(), ",")}
+}
+
+func (ch *chart) hookObject(h hook, r *chartRevision) fields {
+	if h.source != (deps.Source{}) {
+		return sourceManifest(h.source, r.content[h.source], h.annotations())
+	}
+	command := []string{"migrate"}
+	if h.awaitsKICK {
+		command = []string{"kubectl", "kick", "wait"}
+		for _, w := range ch.workloads {
+			command = append(command, strings.ToLower(w.key.String()))
+		}
+	}
+	containers := []corev1.Container{{Name: "job", Image: "job", Command: command}}
+	spec := corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: containers}
+	return fields{
+		"apiVersion": "batch/v1", "kind": "Job", "metadata": metav1.ObjectMeta{Name: h.name(), Annotations: h.annotations()},
+		"spec": fields{"template": fields{"spec": spec}},
+	}
+}
+
+func helmsEntry(operation metav1.ManagedFieldsOperationType, at time.Time, owned string) []metav1.ManagedFieldsEntry {
+	return []metav1.ManagedFieldsEntry{{Manager: "helm", Operation: operation, Time: new(inSeconds(at)), FieldsV1: metav1.NewFieldsV1(owned)}}
+}
+
+// own marks an object of the manifest.
+func (ch *chart) own(meta *metav1.ObjectMeta) {
+	meta.Labels = maps.Clone(meta.Labels)
+	metav1.SetMetaDataLabel(meta, "app.kubernetes.io/managed-by", "Helm")
+	metav1.SetMetaDataAnnotation(meta, "meta.helm.sh/release-name", ch.name)
+	metav1.SetMetaDataAnnotation(meta, "meta.helm.sh/release-namespace", namespace)
+}
+
+// describeWorkload adds what Helm leaves on a workload. There may be no chart.
+func (ch *chart) describeWorkload(w *workload, meta *metav1.ObjectMeta) {
+	if ch.owns(w) {
+		ch.own(meta)
+		const owned = `{"f:spec":{"f:selector":{},"f:template":{"f:spec":{}}}}`
+		meta.ManagedFields = helmsEntry(metav1.ManagedFieldsOperationApply, ch.appliedAt[w], owned)
+	}
+}
+
+// describeSource adds what Helm leaves on a source. Nothing on a hook names its release. There may be no chart.
+func (ch *chart) describeSource(name deps.Source, s *source, meta *metav1.ObjectMeta) {
+	switch {
+	case ch == nil || !slices.Contains(chartSources, name):
+		return
+	case ch.hooked[name]:
+		meta.Annotations = hook{event: preUpgrade}.annotations()
+	default:
+		ch.own(meta)
+	}
+	if ch.wrote(name) {
+		meta.ManagedFields = helmsEntry(metav1.ManagedFieldsOperationApply, s.written, `{"f:data":{"f:a":{},"f:b":{}}}`)
+	}
+}
+
+// wrote reports whether the present content of a source is Helm's.
+func (ch *chart) wrote(name deps.Source) bool {
+	return maps.Equal(ch.written[name], ch.c.former(name, 0))
+}
