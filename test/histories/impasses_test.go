@@ -77,3 +77,19 @@ func TestACanaryThatCannotStartFailsItsRelease(t *testing.T) {
 	s.expectStalled(v1alpha1.ReasonReleaseFailed, "release again")
 	s.expectRestarts(0)
 }
+
+// The rollback returns to the revision of KICK's restart, which is ten minutes old by then.
+func TestARollbackDuringARestartGetsAWholeDeadline(t *testing.T) {
+	s := newScene(t, v1alpha1.StatefulSet, 1)
+	s.lead()
+	s.rotate("2" + string(unready))
+	s.c.pass(time.Minute)
+	restarted := s.w.spec.id
+	s.deployImage(false)
+	s.c.pass(10 * time.Minute)
+	s.w.respec(func(spec *workloadSpec) { spec.id = restarted })
+	s.c.pass(14 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseExecuting)
+	s.c.pass(2 * time.Minute)
+	s.expectPhase(v1alpha1.PhaseFailed)
+}

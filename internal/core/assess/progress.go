@@ -116,6 +116,9 @@ func stepAfter(s *subject, after time.Time) time.Time {
 
 // ownStep estimates the last step of KICK's own restart.
 func ownStep(s *subject) time.Time {
+	if known := s.Progress.Record; known != nil && !known.MadeAt.Before(&s.Restart.StartedAt) {
+		return s.now // Somebody has changed the template since the last look. After a rollback, the age of its revision does not show that.
+	}
 	began := instant.Plausible(s.now, s.Restart.StartedAt.Time, s.facts.Revision.CreatedAt)
 	if s.Rollout.Progress.Replaced > 0 {
 		return stepAfter(s, began)
