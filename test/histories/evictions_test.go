@@ -37,7 +37,11 @@ func (w *workload) leavesToRelease(v view, owed debt) bool {
 	}
 	quiet := v.rules.longest(func(r v1alpha1.Restart) *v1alpha1.Duration { return r.QuietPeriod })
 	return slices.ContainsFunc(w.argo.starts, func(s releaseStart) bool {
-		earlier := func(p *pod) bool { return p.revision != s.revision && p.created.Before(s.at) }
+		earlier := func(p *pod) bool {
+			madeMeanwhile := p.revision.createdAt.Before(s.at) && p.created.Before(owed.at.Add(tolerance))
+			older := p.created.Before(s.at) || madeMeanwhile
+			return p.revision != s.revision && older
+		}
 		return !owed.at.After(s.at.Add(time.Second+quiet+tolerance)) && slices.ContainsFunc(w.live(), earlier)
 	})
 }

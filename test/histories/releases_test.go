@@ -98,3 +98,23 @@ func TestEachEvictionCountsAsProgress(t *testing.T) {
 	s.c.pass(time.Hour)
 	s.expectPhase(v1alpha1.PhaseSucceeded)
 }
+
+// All stable Pods are lost and replaced between the new image and its Secret.
+func TestStablePodsFromTheFirstSecondsOfAReleaseStay(t *testing.T) {
+	s := newRolloutScene(t)
+	s.lead()
+	s.policy(func(p *v1alpha1.KickPolicySpec) { p.Restart.QuietPeriod = &v1alpha1.Duration{Duration: defaultQuiet} })
+	s.c.pass(time.Minute)
+	stable := s.w.live()
+	s.deployImage(false)
+	s.c.pass(time.Second)
+	for _, p := range stable {
+		s.w.deletePod(p)
+	}
+	s.w.resync()
+	s.c.pass(time.Second)
+	s.rotate("2")
+	s.c.pass(time.Hour)
+	s.expectRestarts(0)
+	s.expectPhase(v1alpha1.PhaseWaitingForGate)
+}

@@ -66,7 +66,7 @@ func (e *Eviction) ReleaseOf(change Change, known *v1alpha1.ArgoRelease) *Releas
 	for _, release := range releases {
 		until := release.StartedAt.Add(time.Second + change.Quiet) // The start has whole seconds.
 		belongs := !change.At.Before(release.ChangesFrom.Time) && !change.At.After(until)
-		if old := e.runningBefore(release); belongs && len(old) > 0 {
+		if old := e.runningBefore(release, change.At); belongs && len(old) > 0 {
 			stable := slices.Contains(old, e.Rollout.Status.StableRS)
 			return &Release{ArgoRelease: release, Standby: !stable, Failed: stable && !e.Rollout.promotable()}
 		}
@@ -74,10 +74,15 @@ func (e *Eviction) ReleaseOf(change Change, known *v1alpha1.ArgoRelease) *Releas
 	return nil
 }
 
-// runningBefore returns the template hash of each Pod that an earlier release has left.
-func (e *Eviction) runningBefore(release v1alpha1.ArgoRelease) (hashes []string) {
+// runningBefore returns the template hash of each Pod that an earlier release has left. Its ReplicaSet may have made the Pod between the
+// start of the release and the change.
+func (e *Eviction) runningBefore(release v1alpha1.ArgoRelease, change time.Time) (hashes []string) {
 	for _, pod := range staying(e.Pods) {
-		if hash := pod.Labels[HashLabel]; hash != release.PodTemplateHash && pod.CreationTimestamp.Before(&release.StartedAt) {
+		hash := pod.Labels[HashLabel]
+		set := e.Rollout.set(hash)
+		madeMeanwhile := set != nil && set.CreationTimestamp.Before(&release.StartedAt) && !pod.CreationTimestamp.After(change)
+		earlier := pod.CreationTimestamp.Before(&release.StartedAt) || madeMeanwhile
+		if hash != release.PodTemplateHash && earlier {
 			hashes = append(hashes, hash)
 		}
 	}
