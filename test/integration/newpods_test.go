@@ -90,7 +90,8 @@ var _ = Describe("A rollout whose new Pods fail", startsFirst, func() {
 		nextSecond()
 
 		rewrite(ctx, source, "2")
-		reasonOf(ctx, v1alpha1.ReasonRolloutBlocked, w)
+		Eventually(func() string { return existingRequest(ctx, w).Status.Ready().Reason }).WithContext(ctx).
+			Should(Equal(v1alpha1.ReasonRolloutBlocked))
 		Expect(meta.IsStatusConditionTrue(existingRequest(ctx, w).Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
 		Expect(stampOf(ctx, w)).To(BeEmpty())
 
