@@ -130,9 +130,13 @@ func (m *team) content(f flaw) map[string]string {
 }
 
 func (m *team) write(name deps.Source, data map[string]string) {
-	if m.c.sources[name] != nil { // Helm may be replacing a hook.
-		m.c.write(name, data)
-		m.judge.edited()
+	if m.c.sources[name] == nil {
+		return // Helm is replacing a hook.
+	}
+	m.c.write(name, data)
+	m.judge.edited()
+	if ch := m.c.chart; ch != nil && ch.busy {
+		ch.amended[name] = m.c.content(name).version
 	}
 }
 

@@ -29,6 +29,8 @@ type chart struct {
 	// written is what Helm has last written to each source, and appliedAt when an apply has last changed each workload.
 	written   map[deps.Source]map[string]string
 	appliedAt map[*workload]time.Time
+	// amended is the last version of each source that somebody wrote while Helm ran. Such an edit builds on the revision's content.
+	amended map[deps.Source]int
 	// busy is true while the command runs, and applied once it has applied the manifest.
 	busy, applied bool
 	// rejected is true if the last upgrade has failed.
@@ -86,7 +88,7 @@ type upgrade struct {
 // install makes Helm the owner of workloads and sources that exist.
 func (c *cluster) install(hooked map[deps.Source]bool, workloads ...*workload) *chart {
 	ch := &chart{c: c, name: "shop", workloads: workloads, hooked: hooked, appliedAt: map[*workload]time.Time{}}
-	c.chart, ch.written = ch, ch.present().content
+	c.chart, ch.written, ch.amended = ch, ch.present().content, map[deps.Source]int{}
 	r := ch.begin(&chartRevision{values: ch.present(), status: "deployed", hooks: ch.hooksOf(upgrade{})})
 	for i := range r.hooks {
 		r.hooks[i].phase, r.hooks[i].started, r.hooks[i].ended = "Succeeded", c.now, c.now

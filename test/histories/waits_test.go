@@ -140,7 +140,8 @@ func (w *workload) needsPerson() bool {
 // lacksRejectedChange reports whether a Pod lacks a change of a release that has failed.
 func (w *workload) lacksRejectedChange() bool {
 	if ch := w.c.chart; ch.owns(w) {
-		return ch.rejected && slices.ContainsFunc(w.lacks(), func(o comparison) bool { return ch.wrote(o.source) })
+		ofRelease := func(o comparison) bool { return ch.wrote(o.source) || ch.amended[o.source] == o.version }
+		return ch.rejected && slices.ContainsFunc(w.lacks(), ofRelease)
 	}
 	failed := w.argo.release == aborted || w.spec.id.missing
 	return w.isRollout() && failed && slices.ContainsFunc(w.lacks(), w.cameWithRelease)
