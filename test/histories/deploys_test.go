@@ -17,8 +17,9 @@ func TestRandomHistoriesOfDeploys(t *testing.T) {
 	all := newTally()
 	rapid.Check(t, func(t *rapid.T) {
 		m := newTeam(t)
-		setUp := oneOf(t, "tool", m.withKubectl, m.withRollouts, m.withHelm, m.withHelm)
-		actions := append(setUp(t), m.edit, m.typo, m.renew, m.autoscale, m.losePod, m.kill, m.leave, m.leave)
+		tools := []func(*rapid.T) []action{m.withKubectl, m.withRollouts, m.withHelm, m.withHelm}
+		common := []action{m.edit, m.typo, m.renew, m.autoscale, m.losePod, m.kill, m.leave, m.leave}
+		actions := append(oneOf(t, "tool", tools...)(t), common...)
 		m.start(t)
 		for range 12 {
 			oneOf(t, "action", actions...)(t)()
@@ -280,7 +281,7 @@ func (m *team) finish() {
 			m.write(name, m.content(flawless))
 		}
 	}
-	c.pass(fewMinutes + longestInterval + time.Minute)
+	c.pass(deliveryTime + longestInterval + time.Minute)
 	m.finished = true
 	m.releaseGoodImages()
 	for range 4 { // A client may wait for a server whose Pod is deleted in the same round.

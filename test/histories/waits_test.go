@@ -21,8 +21,8 @@ const (
 )
 
 const (
-	// fewMinutes allows for a rollout under way, a minute for a new Pod that is not ready, and KICK's own rollout.
-	fewMinutes = 3 * time.Minute
+	// deliveryTime allows for a rollout under way, a minute for a new Pod that is not ready, and KICK's own rollout.
+	deliveryTime = 3 * time.Minute
 	// burst is how long an edit may prolong the minimum interval.
 	burst = 2 * longestInterval
 	// rescaling is how long a request may lose its cause. A Pod that an autoscaler adds counts as progress for a minute.
@@ -48,7 +48,7 @@ func (j *judge) edited() {
 // bound is how long a workload may stay stale or unhealthy. Each recent edit may double the minimum interval once.
 func (j *judge) bound(since time.Time) time.Duration {
 	old, _ := slices.BinarySearchFunc(j.edits, since.Add(-burst), time.Time.Compare)
-	return fewMinutes + min(defaultInterval<<min(len(j.edits)-old, 4), longestInterval)
+	return deliveryTime + min(defaultInterval<<min(len(j.edits)-old, 4), longestInterval)
 }
 
 // watchWaits checks I10 from now on, for as long as the condition holds.
@@ -67,7 +67,7 @@ func (j *judge) waitsEnd(w *workload) {
 	if w.stalledTruly() || w.awaitsPromotion() {
 		w.accountedAt = c.now
 	}
-	if len(c.managers) == 0 || c.now.Sub(j.touchedAt) < fewMinutes || w.hasBadContent() || c.chart.releasing(w) {
+	if len(c.managers) == 0 || c.now.Sub(j.touchedAt) < deliveryTime || w.hasBadContent() || c.chart.releasing(w) {
 		return
 	}
 	trouble, since := w.trouble()
