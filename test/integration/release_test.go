@@ -172,7 +172,7 @@ var _ = Describe("A Helm release in progress", func() {
 		losesAPod(ctx, s.web)
 		for _, user := range [][]string{nil, member(ctx, s.namespace, "vera", "view")} {
 			Expect(explained(ctx, s.web, user...).Gate).To(ContainElement(And(
-				HaveField("Reason", v1alpha1.ReasonHelmInProgress), HaveField("Detail", ContainSubstring("Helm upgrades the release")))))
+				HaveField("Reason", v1alpha1.ReasonHelmInProgress), HaveField("Detail", ContainSubstring("Helm is upgrading the release")))))
 		}
 		s.endMigration(ctx, 0, migrated)
 		helmSucceeds(ctx, installed)

@@ -231,9 +231,10 @@ var _ = Describe("A source that is fought over", func() {
 
 		By("forgetting the fight at the next change after a pause")
 		time.Sleep(3 * time.Second)
-		restarts := len(existingRequest(ctx, w).Status.History)
+		lastOfFight := existingRequest(ctx, w).Status.CurrentRollout.Stamp
 		rewrite(ctx, source, "renewed")
-		succeededTimes(ctx, restarts+1, w)
+		Eventually(func() string { return existingRequest(ctx, w).Status.CurrentRollout.Stamp }).WithContext(ctx).ShouldNot(Equal(lastOfFight))
+		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		Expect(existingRequest(ctx, w).Status.CurrentRollout.Streak).To(BeZero())
 	}, NodeTimeout(patience*3))
 })

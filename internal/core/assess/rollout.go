@@ -48,6 +48,9 @@ func overStuck(s *subject, stale freshness.Lines) Assessment {
 	if s.anyNew(reachedSources) || manualOvertakes(s) {
 		return withImpasse(needsRestart(s.is(Stale), stale))
 	}
+	if !s.facts.Obstacle.Asked { // The message names what keeps the Pods from starting.
+		return s.needs(NeedObstacle)
+	}
 	return withImpasse(s.until(Blocked, s.now.Add(stillness)))
 }
 

@@ -99,7 +99,7 @@ type Revision struct {
 
 // activities says what Helm does in each pending status.
 var activities = map[string]string{
-	"pending-install": "installs", "pending-upgrade": "upgrades", "pending-rollback": "rolls back", "uninstalling": "uninstalls",
+	"pending-install": "installing", "pending-upgrade": "upgrading", "pending-rollback": "rolling back", "uninstalling": "uninstalling",
 }
 
 // Pending reports whether Helm has begun the revision and not ended it. A Helm that is killed leaves it so for good.

@@ -51,7 +51,7 @@ func (r Release) Hold(q Question) *Hold {
 	if last := len(r.Revisions) - 1; r.running(last, q) && !r.applied(last) {
 		end := r.Newest().WrittenAt.Add(q.Deadline)
 		return &Hold{stored.HelmInProgress, fmt.Sprintf(
-			"Helm %s the release %s (revision %d) and has yet to apply its manifests; if Helm hangs, the revision counts as failed at %s",
+			"Helm is %s the release %s (revision %d) and has yet to apply its manifests; if Helm hangs, the revision counts as failed at %s",
 			activities[r.Newest().Status], r.ID, r.Newest().Number, end.UTC().Format(time.RFC3339)), end}
 	}
 	for _, source := range q.Brings.Newest() {
@@ -167,20 +167,20 @@ func (r Release) keepsTemplate(i int) bool {
 }
 
 // rejected returns the failed revision that has made the change of a source, or nil if there is none or the change has gone out since.
-// A change goes out with the next revision that is applied. A rollback is the exception: it leaves what hooks have written.
+// A change goes out with the next revision that is applied, unless that one passes it by.
 func (r Release) rejected(source deps.Source, q Question) (failed *Revision) {
 	at, object := q.Brings[source], Object{r.Workload.Namespace, string(source.Kind), source.Name}
-	pruned, rolledBack := r.pruned(at), false
+	pruned, passedBy := r.pruned(at), false
 	for i, revision := range slices.Backward(r.Revisions) {
 		started := !at.Before(revision.CreatedAt)
 		if prunedSince := pruned && started; prunedSince || at.After(r.end(i, q)) {
 			break
 		}
 		switch {
-		case !r.applied(i):
-		case r.record(i).Rollback && !r.record(i).names(object):
-			rolledBack = true
-		case !rolledBack || revision.succeeded():
+		case !r.applied(i), !started && r.mayYetWrite(i, object, q):
+		case r.passesBy(i, object):
+			passedBy = true
+		case !passedBy || revision.succeeded():
 			return nil
 		}
 		if !revision.succeeded() && r.wrote(i, object, at) {
@@ -190,6 +190,31 @@ func (r Release) rejected(source deps.Source, q Question) (failed *Revision) {
 		}
 	}
 	return failed
+}
+
+// passesBy reports whether a revision neither writes a source nor brings new code for it. A rollback leaves what hooks have written,
+// and so does an upgrade with --no-hooks.
+func (r Release) passesBy(i int, source Object) bool {
+	return !r.record(i).names(source) && (r.record(i).Rollback || r.repeatsSuccess(i))
+}
+
+// repeatsSuccess reports whether a revision has the Pod template of the last one that succeeded.
+func (r Release) repeatsSuccess(i int) bool {
+	template, known := r.record(i).Templates[r.Workload]
+	for before, revision := range slices.Backward(r.Revisions[:i]) {
+		if revision.succeeded() {
+			return known && template == r.record(before).Templates[r.Workload]
+		}
+	}
+	return false
+}
+
+// mayYetWrite reports whether a running revision has a source among its manifests, and nothing proves that Helm has come past it. Helm
+// writes sources before workloads.
+func (r Release) mayYetWrite(i int, source Object, q Question) bool {
+	record := r.record(i)
+	past := record.Progress == Applied || record.AwaitsKICK || !r.WorkloadApplied.Before(r.Revisions[i].CreatedAt)
+	return r.running(i, q) && slices.Contains(record.Sources, source) && !past
 }
 
 // wrote reports whether a revision has given a source the content that dates from a time before its end. An earlier date counts if the

@@ -144,6 +144,29 @@ func TestAChangeOfAFailedRevisionDoesNotGoOutAlone(t *testing.T) {
 	})
 }
 
+func TestOnlyARevisionThatWritesTheSourceOrTheTemplateEndsTheWait(t *testing.T) {
+	const stays = v1alpha1.ReasonReleaseFailed
+	afterManifest := func(later Revision) []Revision { return []Revision{revision(2, "failed", Applying, 2), later} }
+	afterHook := func(later Revision) []Revision { return []Revision{revision(2, "failed", BeforeManifests, 2), later} }
+	noHooks := func(template uint64) Revision {
+		return with(revision(3, "deployed", Unsure, template), func(r *Record) { r.HookSources = nil })
+	}
+	byManifest, byHook := map[deps.Source]int{applied: 205}, map[deps.Source]int{hooked: 201}
+	check(t, map[string]situation{
+		"a rollback has yet to restore the source": {revisions: afterManifest(rollback(3, "pending-rollback")), changes: byManifest, want: stays},
+		"so has an upgrade to the old values": {
+			revisions: afterManifest(revision(3, "pending-upgrade", Applying, 1)), changes: byManifest, want: stays,
+		},
+		"it has written the workload": {
+			revisions: afterManifest(revision(3, "pending-upgrade", Applying, 1)), changes: byManifest, workload: 302,
+		},
+		"a later hook runs":              {revisions: afterManifest(revision(3, "pending-upgrade", Applied, 1)), changes: byManifest},
+		"it has ended":                   {revisions: afterManifest(revision(3, "deployed", Applying, 1)), changes: byManifest},
+		"no hooks, and the old template": {revisions: afterHook(noHooks(1)), changes: byHook, want: stays},
+		"no hooks, and the new template": {revisions: afterHook(noHooks(2)), changes: byHook, workload: 302},
+	})
+}
+
 func TestARecordThatCannotBeReadBlocksBriefly(t *testing.T) {
 	unreadable := func(status string) []Revision {
 		return []Revision{with(revision(2, status, 0, 0), func(r *Record) { *r = Record{Fault: "garbage", FaultSince: second(212)} })}

@@ -29,8 +29,11 @@ const (
 	blockedByPod = "the workload's controller replaces no Pod while Pod %s is not ready; delete that Pod: %s"
 )
 
-// fixIsBlocked has a place for the message of the gate.
-const fixIsBlocked = "a new Pod does not get ready, and the restart for a newer change is blocked: %s"
+// Messages about a change that may fix the new Pods. Each has a place for the message of the gate.
+const (
+	fixWaits     = "new Pods crash since the restart, and the restart for a newer change waits: %s"
+	fixIsBlocked = "a new Pod does not get ready, and the restart for a newer change is blocked: %s"
+)
 
 // impasse says why the rollout cannot go on, and what to do.
 func (d decision) impasse() string {

@@ -187,9 +187,14 @@ func (d decision) interrupt() Step {
 	if tried.Need != assess.NeedNothing || tried.Stamp != "" {
 		return tried
 	}
-	step := d.follow()
-	if fixBlocked := d.MayFix && meta.IsStatusConditionTrue(tried.Status.Conditions, v1alpha1.ConditionStalled); fixBlocked && !d.Crashing {
-		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(fixIsBlocked, tried.Status.Ready().Message))
+	var step Step
+	switch gate := tried.Status.Ready().Message; {
+	case d.MayFix && d.Crashing:
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(fixWaits, gate))
+	case d.MayFix && meta.IsStatusConditionTrue(tried.Status.Conditions, v1alpha1.ConditionStalled):
+		step = d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, fmt.Sprintf(fixIsBlocked, gate))
+	default:
+		step = d.follow()
 	}
 	step.RecheckAt = instant.Earliest(step.RecheckAt, tried.RecheckAt)
 	return step
