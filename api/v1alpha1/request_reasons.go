@@ -51,7 +51,7 @@ const (
 	ReasonHelmInProgress = "HelmInProgress"
 	// ReasonReleaseFailed (WaitingForGate): the change belongs to a release of Helm or Argo Rollouts that has failed. A restart would
 	// run the old code with the settings of that release.
-	// Ends: With the next release, a new change of the source, or a manual restart.
+	// Ends: With the next release that gets applied, a new change of the source, or a manual restart.
 	// Do: Fix the release and deploy again, or restore the source. `kubectl kick restart` restarts with the current content.
 	ReasonReleaseFailed = "ReleaseFailed"
 	// ReasonReleaseInProgress (WaitingForGate): the change belongs to a [release of an Argo Rollout](rollouts.md#changes-of-a-release),
