@@ -7,22 +7,23 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // warn emits the events about dangers that do not change the state of a request.
-func (p *pass) warn(old, stored *v1alpha1.KickRequest, step request.Step) {
+func (p *pass) warn(old, written *v1alpha1.KickRequest, step request.Step) {
 	target, known := p.gathering.Workload.Object(), &p.gathering.Facts
-	if at := stored.Status.CertificateWarnedAt(); at != nil && !at.Equal(old.Status.CertificateWarnedAt()) {
-		p.Events.CertificateEndsFirst(target, stored)
+	if at := written.Status.CertificateWarnedAt(); at != nil && !at.Equal(old.Status.CertificateWarnedAt()) {
+		p.Events.CertificateEndsFirst(target, written)
 	}
-	if current := stored.Status.CurrentRollout; step.Stamp != "" && current.StreakWriters != "" {
-		p.Events.SourceFlapping(target, stored, current.StreakWriters)
+	if current := written.Status.CurrentRollout; step.Stamp != "" && stored.Flapping(current) {
+		p.Events.SourceFlapping(target, written, current.StreakWriters)
 	}
 	if step.Caveat != "" {
-		p.Events.ImmutableRecreated(target, stored, step.Caveat)
+		p.Events.ImmutableRecreated(target, written, step.Caveat)
 	}
 	if step.Stamp != "" && known.Budgets.Forbidden && known.Scope.RespectsBudgets() {
-		p.Events.BudgetsUnseen(target, stored)
+		p.Events.BudgetsUnseen(target, written)
 	}
 }
 

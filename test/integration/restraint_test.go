@@ -205,8 +205,10 @@ var _ = Describe("A source that is fought over", func() {
 			g.Expect(err).NotTo(HaveOccurred())
 			g.Expect(found.Status.CurrentRollout.Streak).To(BeNumerically(">=", 3))
 		}).WithContext(ctx).Should(Succeed())
-		diagnosis, _, _ := kick(ctx, "doctor")
-		Expect(diagnosis).To(MatchRegexp(`deployment/web in namespace %s: the minimum interval has grown.*(left|right)`, namespace))
+		Eventually(func() string { // The doctor reports the interval while the next restart waits for it.
+			diagnosis, _, _ := kick(ctx, "doctor")
+			return diagnosis
+		}).WithContext(ctx).Should(MatchRegexp(`deployment/web in namespace %s: the minimum interval has grown.*(left|right)`, namespace))
 		stop()
 		writers.Wait()
 		reached(ctx, v1alpha1.PhaseSucceeded, w)

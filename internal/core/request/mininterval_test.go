@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // A restart that is decided anew, since its source changed once more before the stamp was written, is still one in a row.
@@ -57,6 +58,27 @@ func TestAChangeLongAfterAFailureIsTheFirstOfItsKind(t *testing.T) {
 	w.expect("Executing/Stamping", "Executing/RollingOut", "Failed/RolloutFailed", "WaitingForGate/QuietPeriod", "Executing/Stamping")
 	if got := w.status.CurrentRollout.Streak; got != 0 {
 		t.Errorf("%d in a row, two hours after the last restart", got)
+	}
+}
+
+// A typo and its correction are two changes, and worth no warning.
+func TestFlappingIsReportedFromTheThirdRestartInARow(t *testing.T) {
+	w := newWorld(t)
+	w.manage(false, v1alpha1.Restart{MinInterval: lasting(30 * time.Second)})
+	var reported []bool
+	for second := range 120 {
+		if w.pass(1); second%20 == 0 {
+			w.write(db)
+		}
+		if step := w.decide(); step.Stamp != "" {
+			reported = append(reported, stored.Flapping(w.status.CurrentRollout))
+			w.issue(step.Stamp)
+			w.decide()
+			w.complete()
+		}
+	}
+	if diff := cmp.Diff([]bool{false, false, true}, reported); diff != "" {
+		t.Errorf("flapping at each restart (-want +got):\n%s", diff)
 	}
 }
 

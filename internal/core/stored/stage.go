@@ -126,6 +126,12 @@ func TemplateOnly(status *v1alpha1.KickRequestStatus) bool {
 	return status.Ready().Reason == v1alpha1.ReasonTemplateOnly
 }
 
+// Flapping reports whether a restart is at least the third in a row for sources that keep changing. The second, with a streak of one, is
+// usually the correction of a mistake. The restart may be nil.
+func Flapping(restart *v1alpha1.Rollout) bool {
+	return restart != nil && restart.Streak >= 2 && restart.StreakWriters != ""
+}
+
 // HasFailed reports whether a restart has failed, even if it completed later.
 func HasFailed(record *v1alpha1.RestartRecord) bool {
 	return record.Failure != "" || !slices.Contains([]string{"", v1alpha1.ReasonSucceeded, v1alpha1.ResultSuperseded}, record.Result)

@@ -2,25 +2,20 @@ package doctor
 
 import (
 	"strings"
-	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// recentRestart is how long a restart with a longer minimum interval is worth a warning. With the defaults, the next one has come by then.
-const recentRestart = 10 * time.Minute
-
-// checkFlapping names the writers of the sources that have made a minimum interval grow, for at most some workloads.
+// checkFlapping names the writers of the sources that have made a minimum interval grow, for at most some workloads. It reports only an
+// interval that a restart still waits for: the streak stays in the status long after the sources have stopped changing.
 func checkFlapping(e *examination, requests []v1alpha1.KickRequest, most int) {
 	count := 0
 	for i := range requests {
 		of := &requests[i]
-		last := of.Status.CurrentRollout
-		if last == nil || last.StreakWriters == "" {
-			continue
-		}
-		waiting := of.Status.Waited != nil && of.Status.Waited.Since.Sub(last.StartedAt.Time) < recentRestart
-		if !waiting && e.Now().Sub(last.StartedAt.Time) >= recentRestart {
+		last, gate := of.Status.CurrentRollout, of.Status.Gate
+		waiting := gate != nil && gate.Reason == v1alpha1.ReasonMinInterval && stored.TimeOf(gate.EndsAt).After(e.Now())
+		if !waiting || !stored.Flapping(last) {
 			continue
 		}
 		if count++; count <= most {

@@ -14,18 +14,24 @@ import (
 
 func TestTheDoctorNamesWhoHasMadeAnIntervalGrow(t *testing.T) {
 	for name, tc := range map[string]struct {
-		age           time.Duration
-		waits, warned bool
+		streak int32
+		reason string
+		endsIn time.Duration
+		warned bool
 	}{
-		"a recent restart":               {time.Minute, false, true},
-		"an old restart":                 {time.Hour, false, false},
-		"a long wait after that restart": {time.Hour, true, true},
+		"a wait after the third change":  {2, v1alpha1.ReasonMinInterval, time.Minute, true},
+		"a wait after the second change": {1, v1alpha1.ReasonMinInterval, time.Minute, false},
+		"an interval that has expired":   {2, v1alpha1.ReasonMinInterval, -time.Second, false},
+		"a wait for something else":      {2, v1alpha1.ReasonQuietPeriod, time.Minute, false},
+		"no further change":              {streak: 2},
 	} {
 		h := healthy(t)
-		request, at := named(&v1alpha1.KickRequest{}, "shop", "deployment-busy"), metav1.NewMicroTime(h.input(t).Now().Add(-tc.age))
-		request.Status.CurrentRollout = &v1alpha1.Rollout{StartedAt: at, Streak: 1, StreakWriters: "operator (Secret db)"}
-		if tc.waits {
-			request.Status.Waited = &v1alpha1.Wait{Since: at}
+		request, now := named(&v1alpha1.KickRequest{}, "shop", "deployment-busy"), h.input(t).Now()
+		request.Status.CurrentRollout = &v1alpha1.Rollout{
+			StartedAt: metav1.NewMicroTime(now.Add(-8 * time.Minute)), Streak: tc.streak, StreakWriters: "operator (Secret db)",
+		}
+		if tc.reason != "" {
+			request.Status.Gate = &v1alpha1.Gate{Reason: tc.reason, EndsAt: now.Add(tc.endsIn).UTC().Format(time.RFC3339)}
 		}
 		h.objects = append(h.objects, request)
 		warned := slices.ContainsFunc(doctor.Examine(t.Context(), h.input(t)), func(f doctor.Finding) bool {
