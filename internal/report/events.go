@@ -81,7 +81,8 @@ func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickReq
 		e.Recorder.Eventf(workload, request, severity, EventKickFailed, actionRestart, "%s", note(reason, message))
 	case phase == v1alpha1.PhaseNoLongerRequired:
 		e.Recorder.Eventf(request, workload, severity, EventKickNotNeeded, actionEvaluate, "%s", note(reason, message))
-	case reason == v1alpha1.ReasonRestartLoop, reason == v1alpha1.ReasonPodsDisagree:
+	case reason == v1alpha1.ReasonRestartLoop, reason == v1alpha1.ReasonPodsDisagree,
+		reason == v1alpha1.ReasonReleaseFailed, reason == v1alpha1.ReasonRolloutBlocked:
 		e.Recorder.Eventf(workload, request, severity, EventKickBlocked, actionEvaluate, "%s", note(reason, message))
 	case reason == v1alpha1.ReasonPodsCrashing:
 		e.Recorder.Eventf(workload, request, severity, EventPodsCrashing, actionRestart, "%s", note(message))

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -41,5 +42,26 @@ func TestNotesAreNoLongerThanTheAPIServerAdmits(t *testing.T) {
 	}
 	if len(*told) != 4+len(phases) {
 		t.Errorf("%d events", len(*told))
+	}
+}
+
+// headers records the object, the type and the reason of events.
+type headers []string
+
+func (h *headers) Eventf(regarding, _ runtime.Object, severity, reason, _, _ string, _ ...any) {
+	*h = append(*h, fmt.Sprintf("%T %s %s", regarding, severity, reason))
+}
+
+func TestAFailedReleaseAndABlockedRolloutWarnOnTheWorkload(t *testing.T) {
+	for phase, reason := range map[v1alpha1.Phase]string{
+		v1alpha1.PhaseWaitingForGate:    v1alpha1.ReasonReleaseFailed,
+		v1alpha1.PhaseWaitingForRollout: v1alpha1.ReasonRolloutBlocked,
+		v1alpha1.PhaseExecuting:         v1alpha1.ReasonRolloutBlocked,
+	} {
+		told, request := &headers{}, &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: phase}}
+		(&Events{Recorder: told}).Transitioned(&appsv1.Deployment{}, request, reason, "why", true)
+		if got := strings.Join(*told, ", "); got != "*v1.Deployment Warning KickBlocked" {
+			t.Errorf("%s/%s: the events are %q", phase, reason, got)
+		}
 	}
 }
