@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
+
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // revisionAnnotation numbers the ReplicaSets of a Deployment; the Deployment carries the number of its current one.
@@ -32,7 +34,7 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	case status.UpdatedReplicas < desired:
 		state.Message = fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, desired)
 	case status.Replicas > status.UpdatedReplicas:
-		state.Message = fmt.Sprintf("%d old replicas are still running", status.Replicas-status.UpdatedReplicas)
+		state.Message = words.Count(status.Replicas-status.UpdatedReplicas, "old replica is", "old replicas are") + " still running"
 	case status.AvailableReplicas < status.UpdatedReplicas:
 		state.Message = fmt.Sprintf("%d of %d updated replicas are available", status.AvailableReplicas, status.UpdatedReplicas)
 	default:

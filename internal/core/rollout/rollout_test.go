@@ -61,7 +61,7 @@ func TestOfDeployment(t *testing.T) {
 			func(d *appsv1.Deployment) { d.Status.Replicas = 4 },
 			rollout.State{
 				Available: true, Progress: rollout.Progress{Replaced: 3, Available: 2, Remaining: 1},
-				Message: "1 old replicas are still running",
+				Message: "1 old replica is still running",
 			},
 		},
 		"not available": {

@@ -6,6 +6,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
+
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // OfStatefulSet returns the state of a StatefulSet's rollout.
@@ -32,7 +34,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 		state.Complete = true
 		return state
 	case state.Partial && status.Replicas > desired: // Surplus Pods are about to go and must not cause a restart.
-		state.Message = fmt.Sprintf("%d replicas too many are still running", status.Replicas-desired)
+		state.Message = words.Count(status.Replicas-desired, "replica too many is", "replicas too many are") + " still running"
 	case status.UpdatedReplicas < due:
 		state.Message = fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, due) + ordered(set)
 	case status.ReadyReplicas < desired:

@@ -32,6 +32,14 @@ func First(most int, names []string, omitted int) string {
 // Some lists the first three names and counts the others.
 func Some(names []string) string { return First(3, names, 0) }
 
+// Count puts a number before the singular or the plural.
+func Count[N int | int32](n N, singular, plural string) string {
+	if n == 1 {
+		return "1 " + singular
+	}
+	return fmt.Sprintf("%d %s", n, plural)
+}
+
 // Split returns the entries of a list with commas, without blanks and empty entries.
 func Split(list string) []string {
 	var entries []string

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/discovery"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
@@ -144,6 +145,7 @@ func WriteText(out io.Writer, findings []Finding) error {
 			}
 		}
 	})
-	w.Line("\n%d checks ok, %d problems, %d warnings, %d not seen.", counts[OK], counts[Problem], counts[Warning], counts[Unseen])
+	w.Line("\n%s ok, %s, %s, %d not seen.", words.Count(counts[OK], "check", "checks"),
+		words.Count(counts[Problem], "problem", "problems"), words.Count(counts[Warning], "warning", "warnings"), counts[Unseen])
 	return w.Err()
 }
