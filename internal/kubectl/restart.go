@@ -211,8 +211,8 @@ func (s restarter) await(ctx context.Context, restarts []asked) (failures error)
 		return errors.Join(failures, err)
 	}
 	for _, a := range open {
-		failures = errors.Join(failures, fmt.Errorf("%s: gave up waiting, and the restart stays asked for; last seen: %s",
-			targetOf(a.request), cmp.Or(last[a.request.Name], "no answer from KICK")))
+		failures = errors.Join(failures, fmt.Errorf("%s waiting for %s; the restart is still requested; last state: %s",
+			whyStopped(ctx), targetOf(a.request), cmp.Or(last[a.request.Name], "no answer from KICK")))
 	}
 	return failures
 }

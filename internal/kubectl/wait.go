@@ -68,7 +68,7 @@ func waitFor(ctx context.Context, s *session, key workload.Key, strict bool) err
 		seen, err := w.check(ctx)
 		switch {
 		case ctx.Err() != nil:
-			return gaveUp(key, last)
+			return gaveUp(ctx, key, last)
 		case err != nil:
 			return err
 		case seen.over:
@@ -79,17 +79,25 @@ func waitFor(ctx context.Context, s *session, key workload.Key, strict bool) err
 		}
 		select {
 		case <-ctx.Done():
-			return gaveUp(key, last)
+			return gaveUp(ctx, key, last)
 		case <-time.After(pollInterval):
 		}
 	}
 }
 
-func gaveUp(key workload.Key, last string) error {
+func gaveUp(ctx context.Context, key workload.Key, last string) error {
 	if last == "" {
-		return fmt.Errorf("gave up waiting for %s before anything was known", shown(key))
+		return fmt.Errorf("%s waiting for %s before anything was known", whyStopped(ctx), shown(key))
 	}
-	return fmt.Errorf("gave up waiting for %s, which goes on; last seen: %s", shown(key), last)
+	return fmt.Errorf("%s waiting for %s; this cancels no restart; last state: %s", whyStopped(ctx), shown(key), last)
+}
+
+// whyStopped tells the end of --timeout from an interrupt.
+func whyStopped(ctx context.Context) string {
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return "timed out"
+	}
+	return "interrupted while"
 }
 
 // waiter waits for the changes that were made before it was created.

@@ -130,7 +130,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		stopped := existingRequest(ctx, web)
 		Expect(meta.IsStatusConditionTrue(stopped.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
 		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("Verdict: Stale"), ContainSubstring("Decision: wait (WaitingForGate, VersionsKeep")))
-		Expect(complains(ctx, web, "--timeout", "2s")).To(ContainSubstring("gave up waiting"))
+		Expect(complains(ctx, web, "--timeout", "2s")).To(ContainSubstring("timed out waiting"))
 		restarted(ctx, 2, web)
 		askByHand(ctx, web, false)
 		succeededTimes(ctx, 3, web)

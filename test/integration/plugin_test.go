@@ -151,7 +151,7 @@ var _ = Describe("kubectl kick restart", func() {
 		Expect(complaints).To(ContainSubstring("override"))
 		_, complaints, err = kick(ctx, asked("--wait", "--timeout", "3s")...)
 		Expect(err).To(HaveOccurred())
-		Expect(complaints).To(ContainSubstring("gave up waiting"))
+		Expect(complaints).To(ContainSubstring("timed out waiting"))
 		nextSecond()
 		Expect(shows(ctx, "restart", "deployment/web", "-n", namespace, "--override", "--wait", "--timeout", patience.String())).
 			To(ContainSubstring("Succeeded"))

@@ -78,7 +78,7 @@ var _ = Describe("kubectl kick wait", func() {
 		}).WithContext(ctx).ShouldNot(BeEmpty())
 		nextSecond()
 		rewrite(ctx, source, "2")
-		Expect(complains(ctx, w, "--timeout", "15s")).To(And(ContainSubstring("gave up waiting"), ContainSubstring(opens)))
+		Expect(complains(ctx, w, "--timeout", "15s")).To(And(ContainSubstring("timed out waiting"), ContainSubstring(opens)))
 		restarted(ctx, 0, w)
 
 		By("failing with the restart")
