@@ -98,6 +98,9 @@ func (e *Events) Delayed(workload runtime.Object, request *v1alpha1.KickRequest)
 	status, end := &request.Status, "with no fixed end"
 	if gate := status.Gate; gate != nil && gate.RequeueAt+gate.EndsAt != "" {
 		end = "until " + cmp.Or(gate.RequeueAt, gate.EndsAt)
+		if gate.Reason == v1alpha1.ReasonMinInterval { // A grown interval ends early once the sources stop changing.
+			end += " at the latest"
+		}
 	}
 	severity, ready := severityOf(meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)), status.Ready()
 	target := strings.ToLower(string(request.Spec.TargetRef.Kind)) + "/" + request.Spec.TargetRef.Name
