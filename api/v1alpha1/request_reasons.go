@@ -176,8 +176,8 @@ const (
 	// Do: Run `kubectl rollout resume`.
 	ReasonPaused = "Paused"
 
-	// ReasonStamping (Executing): the restart is decided, and its stamp is about to be written. KICK also shows
-	// this before it writes a removed stamp again.
+	// ReasonStamping (Executing): the restart begins. KICK is about to set the restartedAt annotation, or spec.restartAt of an Argo
+	// Rollout. KICK also shows this before it sets a removed annotation again.
 	// Ends: By itself.
 	// Do: Nothing.
 	ReasonStamping = "Stamping"

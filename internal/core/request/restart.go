@@ -119,7 +119,7 @@ func (r restart) stamp(canary string) Step {
 	} else if r.Stamp.Unwritten() {
 		due.WaitedFor = r.Restart.WaitedFor
 	}
-	status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, "the restart is decided, and its stamp goes to "+r.place())
+	status := r.status(v1alpha1.PhaseExecuting, v1alpha1.ReasonStamping, "restarting: setting "+r.place())
 	r.setCauses(&status, r.Brings)
 	status.CurrentRollout = due
 	return Step{Status: status, Stamp: due.Stamp}
@@ -133,7 +133,7 @@ func coversTheSame(last, next *v1alpha1.Rollout) bool {
 func (r restart) place() string {
 	switch {
 	case !r.Rollout.Evicts:
-		return "the Pod template"
+		return "the restartedAt annotation"
 	case r.scheduled() != "":
 		return "spec.restartAt, in place of the restart that was scheduled for " + r.scheduled()
 	default:
