@@ -81,7 +81,8 @@ func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickReq
 		e.Recorder.Eventf(workload, request, severity, EventKickFailed, actionRestart, "%s", note(reason, message))
 	case phase == v1alpha1.PhaseNoLongerRequired:
 		e.Recorder.Eventf(request, workload, severity, EventKickNotNeeded, actionEvaluate, "%s", note(reason, message))
-	case reason == v1alpha1.ReasonRestartLoop, reason == v1alpha1.ReasonPodsDisagree:
+	case reason == v1alpha1.ReasonRestartLoop, reason == v1alpha1.ReasonPodsDisagree,
+		reason == v1alpha1.ReasonReleaseFailed, reason == v1alpha1.ReasonRolloutBlocked:
 		e.Recorder.Eventf(workload, request, severity, EventKickBlocked, actionEvaluate, "%s", note(reason, message))
 	case reason == v1alpha1.ReasonPodsCrashing:
 		e.Recorder.Eventf(workload, request, severity, EventPodsCrashing, actionRestart, "%s", note(message))
@@ -97,6 +98,9 @@ func (e *Events) Delayed(workload runtime.Object, request *v1alpha1.KickRequest)
 	status, end := &request.Status, "with no fixed end"
 	if gate := status.Gate; gate != nil && gate.RequeueAt+gate.EndsAt != "" {
 		end = "until " + cmp.Or(gate.RequeueAt, gate.EndsAt)
+		if gate.Reason == v1alpha1.ReasonMinInterval { // A grown interval ends early once the sources stop changing.
+			end += " at the latest"
+		}
 	}
 	severity, ready := severityOf(meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)), status.Ready()
 	target := strings.ToLower(string(request.Spec.TargetRef.Kind)) + "/" + request.Spec.TargetRef.Name
