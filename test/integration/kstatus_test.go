@@ -82,6 +82,7 @@ var requestStates = map[state]status.Status{
 	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged}:   status.CurrentStatus,
 
 	{v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutBlocked}: status.FailedStatus,
+	{v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked}:         status.FailedStatus,
 	{v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing}:           status.FailedStatus,
 	{v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed}:             status.FailedStatus,
 	{v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded}:   status.FailedStatus,

@@ -77,6 +77,19 @@ func TestACorrectionInterruptsARolloutWhoseNewPodFails(t *testing.T) {
 	}
 }
 
+func TestACorrectionThatWaitsSaysForWhat(t *testing.T) {
+	w := newWorld(t)
+	w.kick()
+	w.decide()
+	w.manage(false, v1alpha1.Restart{MinInterval: lasting(time.Hour)})
+	w.addNewPod(freshness.Health{StartedAt: w.now, Crashing: true})
+	w.pass(40)
+	w.facts.Changes = freshness.Changes{db: w.now}
+	if w.decide(); w.reason() != v1alpha1.ReasonPodsCrashing || !strings.Contains(w.message(), "the next restart may follow") {
+		t.Errorf("%s: %s", w.reason(), w.message())
+	}
+}
+
 func TestAnInterruptedRestartIsSuperseded(t *testing.T) {
 	w := newWorld(t)
 	w.kick()
@@ -107,9 +120,12 @@ func TestARolloutWhosePodsCannotStartIsLeftAloneUntilItIsUndone(t *testing.T) {
 				t.Errorf("after a minute: %s", w.reason())
 			}
 			w.pass(3600)
-			w.facts.Rollout.Failed = true
+			w.facts.Rollout.Failed, w.obstacle = true, name
 			if step := w.decide(); step.Stamp != "" || w.reason() != v1alpha1.ReasonRolloutBlocked || !w.stalled() {
 				t.Fatalf("after the deadline: %v, stalled: %t", w.steps, w.stalled())
+			}
+			if !strings.Contains(w.message(), name) {
+				t.Errorf("the message lacks the cause: %s", w.message())
 			}
 			w.facts.Rollout, w.revision, w.pods = rollout.State{Complete: true}, good, w.pods[:1]
 			w.kick()
