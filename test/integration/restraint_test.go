@@ -334,7 +334,7 @@ var _ = Describe("Policies that share workloads", func() {
 })
 
 var _ = Describe("A rollout that does not end", func() {
-	It("fails the request after the deadline of the policy, and a fix gets through", func(ctx SpecContext) {
+	It("fails the request after the deadline of the policy, and names the Pod that blocks a fix", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := secret(namespace, "db", "1"), statefulSet(namespace, "web", envFromSecret("db"))
 		create(ctx, source, w)
@@ -359,7 +359,10 @@ var _ = Describe("A rollout that does not end", func() {
 		}).WithContext(ctx).Should(Succeed())
 		rewrite(ctx, source, "3")
 		Eventually(func(g Gomega) {
-			g.Expect(revisions(ctx, w)).To(Equal(4), "the template edit, the restart and the fix")
-		}).WithContext(ctx).Should(Succeed())
-	}, NodeTimeout(patience*2))
+			ready := existingRequest(ctx, w).Status.Ready()
+			g.Expect(ready.Reason).To(Equal(v1alpha1.ReasonRolloutBlocked))
+			g.Expect(ready.Message).To(MatchRegexp(`Pod web-\d is not ready; delete that Pod`))
+		}).WithContext(ctx).WithTimeout(2*time.Minute + patience).Should(Succeed())
+		Expect(revisions(ctx, w)).To(Equal(3), "a further restart would replace no Pod")
+	}, NodeTimeout(patience*4))
 })

@@ -131,15 +131,15 @@ var stamp, formerStamp = valuesOf(workload.RestartedAt)
 
 // valuesOf returns the expressions for the optional value of a field, now and before.
 func valuesOf(field workload.Field) (now, before string) {
-	var selection string
+	var selection strings.Builder
 	for _, name := range field.Path() {
 		if !strings.ContainsAny(name, "./-") {
-			selection += ".?" + name
+			selection.WriteString(".?" + name)
 		} else {
-			selection += fmt.Sprintf("[?%q]", name)
+			fmt.Fprintf(&selection, "[?%q]", name)
 		}
 	}
-	return "object" + selection, "oldObject" + selection
+	return "object" + selection.String(), "oldObject" + selection.String()
 }
 
 // written matches if an annotation of the Pod template is added or changed, even to the empty value.
