@@ -15,7 +15,9 @@ func (c *Controllers) wakeMounting(ctx context.Context, namespace, class string)
 		ctrl.LoggerFrom(ctx).Error(err, "find the workloads that mount a SecretProviderClass", "namespace", namespace, "class", class)
 	}
 	for _, w := range workloads {
-		if classes := w.Classes(); class == "" && len(classes) > 0 || csi.Among(classes, class) {
+		classes := w.Classes()
+		anyClass := class == "" && len(classes) > 0
+		if anyClass || csi.Among(classes, class) {
 			c.restarts.Wake(w.Key)
 		}
 	}

@@ -112,7 +112,7 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 		promoted:  promotes(old, updated),
 		momentary: momentary(updated.stamp(in), g.clock.Now()),
 	}
-	if !in.InTemplate() { // No revision carries it.
+	if !in.InTemplate() { // No revision has it.
 		judged.timing, judged.historyRead = timingOf(old, updated, g.clock.Now()), true
 	}
 	policies, err := g.scopes.Policies(ctx, request.Namespace)

@@ -34,12 +34,13 @@ func named(p policy.Policy) string {
 
 // objection says why the guard objects to a restart. The command that asks KICK has to follow.
 func objection(of verdict) string {
+	fromManifest := of.rule == ruleDeclared || of.deploy
 	switch {
 	case of.rule == ruleTemplateOnly:
 		return "no policy guards that workload"
 	case of.rule == ruleScheduled:
 		return named(of.policy) + " cannot redirect a restartAt in the future. When it is time, run:"
-	case of.place == workload.RestartAt && (of.rule == ruleDeclared || of.deploy):
+	case of.place == workload.RestartAt && fromManifest:
 		return named(of.policy) + " decides when this restarts, and this manifest brings a new spec.restartAt. Remove that field, and run:"
 	case of.rule == ruleDeclared:
 		return named(of.policy) + " cannot redirect a restartedAt in a manifest. Remove it, and run:"

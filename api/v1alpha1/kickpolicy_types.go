@@ -27,7 +27,7 @@ type KickPolicySpec struct {
 	Discovery Discovery `json:"discovery"`
 
 	// adoption says how KICK takes the running Pods when it first meets a workload or a source. Restart restarts the workload unless its
-	// Pods provably carry the content. Trust assumes that they have the content that KICK finds at its first read of a source, and acts
+	// Pods provably have the content. Trust assumes that they have the content that KICK finds at its first read of a source, and acts
 	// on every change of that content, including those during KICK's downtime.
 	// Trust applies if every policy that manages the workload says so. The default is Restart.
 	//

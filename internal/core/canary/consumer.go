@@ -163,7 +163,9 @@ func (c *Consumer) stamped() bool {
 // has passed stays passed.
 func (c *Consumer) outcomeOf(try *try, q Question) State {
 	switch stage := c.stage(); {
-	case q.waives(c.Request), try.served, c.Rollout.Available && (try.succeeded || c.recovered()):
+	case q.waives(c.Request), try.served:
+		return Passed
+	case c.Rollout.Available && try.succeeded, c.Rollout.Available && c.recovered():
 		return Passed
 	case stage.Executing():
 		return Trying

@@ -173,7 +173,8 @@ func (r Release) rejected(source deps.Source, q Question) (failed *Revision) {
 	pruned, passedBy := r.pruned(at), false
 	for i, revision := range slices.Backward(r.Revisions) {
 		started := !at.Before(revision.CreatedAt)
-		if prunedSince := pruned && started; prunedSince || at.After(r.end(i, q)) {
+		prunedSince := pruned && started
+		if prunedSince || at.After(r.end(i, q)) {
 			break
 		}
 		switch {
@@ -195,7 +196,8 @@ func (r Release) rejected(source deps.Source, q Question) (failed *Revision) {
 // passesBy reports whether a revision neither writes a source nor brings new code for it. A rollback leaves what hooks have written,
 // and so does an upgrade with --no-hooks.
 func (r Release) passesBy(i int, source Object) bool {
-	return !r.record(i).names(source) && (r.record(i).Rollback || r.repeatsSuccess(i))
+	oldCode := r.record(i).Rollback || r.repeatsSuccess(i)
+	return oldCode && !r.record(i).names(source)
 }
 
 // repeatsSuccess reports whether a revision has the Pod template of the last one that succeeded.
