@@ -133,8 +133,7 @@ func (r *Rollout) allowance() int32 {
 // staying returns the Pods that have neither ended nor begun to shut down.
 func staying(pods []corev1.Pod) (stay []*corev1.Pod) {
 	for i := range pods {
-		pod := &pods[i]
-		if pod.DeletionTimestamp == nil && pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed {
+		if pod := &pods[i]; pod.DeletionTimestamp == nil && !rollout.Finished(pod) {
 			stay = append(stay, pod)
 		}
 	}

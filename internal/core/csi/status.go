@@ -77,37 +77,22 @@ func classOf(volume *corev1.Volume) string {
 	return volume.CSI.VolumeAttributes["secretProviderClass"]
 }
 
-// Classes returns the classes that containers mount, sorted by name.
-func Classes(spec *corev1.PodSpec) (classes []deps.Reference) {
+// Classes returns the classes that containers mount, sorted by name. The kubelet leaves out a volume that no container mounts.
+func Classes(spec *corev1.PodSpec) []deps.Reference {
+	var uses []deps.Reference
 	for i := range spec.Volumes {
-		if class := classOf(&spec.Volumes[i]); class != "" {
-			classes = withReaders(classes, Source(class), mounting(spec, spec.Volumes[i].Name))
+		volume, class := spec.Volumes[i].Name, classOf(&spec.Volumes[i])
+		if class == "" {
+			continue
+		}
+		for _, container := range slices.Concat(spec.InitContainers, spec.Containers) {
+			if slices.ContainsFunc(container.VolumeMounts, func(mount corev1.VolumeMount) bool { return mount.Name == volume }) {
+				reader := deps.Reader{Container: container.Name, Channel: deps.Volume}
+				uses = append(uses, deps.Reference{Source: Source(class), Readers: []deps.Reader{reader}, Whole: true})
+			}
 		}
 	}
-	return classes
-}
-
-func withReaders(classes []deps.Reference, class deps.Source, readers []deps.Reader) []deps.Reference {
-	for _, reader := range readers {
-		i, found := slices.BinarySearchFunc(classes, class, deps.Reference.Compare)
-		if !found {
-			classes = slices.Insert(classes, i, deps.Reference{Source: class, Whole: true})
-		}
-		if !slices.Contains(classes[i].Readers, reader) {
-			classes[i].Readers = append(classes[i].Readers, reader)
-		}
-	}
-	return classes
-}
-
-// mounting returns the containers that mount a volume. The kubelet leaves out a volume that has none.
-func mounting(spec *corev1.PodSpec, volume string) (readers []deps.Reader) {
-	for _, container := range slices.Concat(spec.InitContainers, spec.Containers) {
-		if slices.ContainsFunc(container.VolumeMounts, func(mount corev1.VolumeMount) bool { return mount.Name == volume }) {
-			readers = append(readers, deps.Reader{Container: container.Name, Channel: deps.Volume})
-		}
-	}
-	return readers
+	return deps.Merge(uses)
 }
 
 // mountsTwice reports whether several volumes of a Pod share the status of a class. The driver then rewrites it at every poll.

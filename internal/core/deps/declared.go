@@ -38,13 +38,13 @@ func With(references []Reference, origin Origin, sources ...Source) []Reference 
 	if len(sources) == 0 {
 		return references
 	}
-	all, reader := collect(references), Reader{Channel: Unspecified}
+	var named []Reference
 	for _, source := range sources {
-		if origin == Declared || all[source] == nil {
-			all.add(source, reader, true).Origin = origin
+		if _, known := slices.BinarySearchFunc(references, source, Reference.Compare); origin == Declared || !known {
+			named = append(named, Reference{Source: source, Origin: origin, Readers: []Reader{{Channel: Unspecified}}, Whole: true})
 		}
 	}
-	return all.references()
+	return Merge(append(named, references...))
 }
 
 // Declarations returns the sources that the annotations of a workload declare. It skips the entries that Typos names.

@@ -72,131 +72,29 @@ func Find(references []Reference, source Source) Reference {
 // Extract returns the sources that a Pod, or a Pod template, consumes through env, envFrom, secret, configMap and projected
 // volumes, in containers, init containers and sidecars, sorted by source. Image pull secrets, service account
 // tokens and credentials of volume drivers are not read by containers and do not count.
-func Extract(spec *corev1.PodSpec) []Reference {
-	found := collector{}
-	walk(spec, func() collector { return found })
-	return found.references()
-}
+func Extract(spec *corev1.PodSpec) []Reference { return Merge(Fetches(spec)) }
 
-// Merge combines the references to each source, and sorts them by source. The result shares no memory with them.
-func Merge(references []Reference) []Reference { return collect(references).references() }
-
-func collect(references []Reference) collector {
-	all := collector{}
+// Merge combines the references to each source, and sorts them by source. The first reference gives the origin. The result shares no
+// memory with the references.
+func Merge(references []Reference) []Reference {
+	bySource := map[Source]Reference{}
 	for _, reference := range references {
-		merged := all[reference.Source]
-		if merged == nil {
-			merged = &Reference{Source: reference.Source, Origin: reference.Origin}
-			all[reference.Source] = merged
+		if reference.Name == "" {
+			continue // The API server admits an empty name in some references; it refers to nothing.
+		}
+		merged, known := bySource[reference.Source]
+		if !known {
+			merged = Reference{Source: reference.Source, Origin: reference.Origin}
 		}
 		merged.Readers = append(merged.Readers, reference.Readers...)
 		merged.Whole = merged.Whole || reference.Whole
 		merged.Keys = append(merged.Keys, reference.Keys...)
 		merged.Required = merged.Required || reference.Required
 		merged.RequiredKeys = append(merged.RequiredKeys, reference.RequiredKeys...)
+		bySource[reference.Source] = merged
 	}
-	return all
-}
-
-// Fetches is Extract without merging. It has one reference for each time that the kubelet fetches a source: for the environment of a
-// container, or for a volume. A fetch succeeds only once all that it requires exists.
-func Fetches(spec *corev1.PodSpec) (fetches []Reference) {
-	var found []collector
-	walk(spec, func() collector {
-		found = append(found, collector{})
-		return found[len(found)-1]
-	})
-	for _, fetched := range found {
-		fetches = append(fetches, fetched.references()...)
-	}
-	return fetches
-}
-
-// walk gives the environment of each container, and each source of a volume, to the next collector.
-func walk(spec *corev1.PodSpec, next func() collector) {
-	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
-		for i := range containers {
-			next().environment(&containers[i])
-		}
-	}
-	mounts := mountsByVolume(spec)
-	for i := range spec.Volumes {
-		volume := &spec.Volumes[i]
-		for _, part := range partsOf(volume) {
-			next().volume(part, mounts[volume.Name])
-		}
-	}
-}
-
-// collector merges the uses of each source.
-type collector map[Source]*Reference
-
-// add records one use of a source. Without keys the whole source is consumed.
-func (c collector) add(source Source, reader Reader, optional bool, keys ...string) *Reference {
-	if source.Name == "" {
-		return &Reference{} // The API server admits an empty name in some references; it refers to nothing.
-	}
-	reference := c[source]
-	if reference == nil {
-		reference = &Reference{Source: source}
-		c[source] = reference
-	}
-	reference.Readers = append(reference.Readers, reader)
-	reference.Whole = reference.Whole || len(keys) == 0
-	reference.Keys = append(reference.Keys, keys...)
-	reference.Required = reference.Required || !optional
-	return reference
-}
-
-// key records the use of a single key by the environment of a container.
-func (c collector) key(source Source, reader Reader, optional *bool, key string) {
-	reference := c.add(source, reader, isTrue(optional), key)
-	if !isTrue(optional) {
-		reference.RequiredKeys = append(reference.RequiredKeys, key)
-	}
-}
-
-func (c collector) environment(container *corev1.Container) {
-	reader := Reader{Container: container.Name, Channel: Environment}
-	for _, from := range container.EnvFrom {
-		if ref := from.SecretRef; ref != nil {
-			c.add(Source{v1alpha1.Secret, ref.Name}, reader, isTrue(ref.Optional))
-		}
-		if ref := from.ConfigMapRef; ref != nil {
-			c.add(Source{v1alpha1.ConfigMap, ref.Name}, reader, isTrue(ref.Optional))
-		}
-	}
-	for _, variable := range container.Env {
-		if variable.ValueFrom == nil {
-			continue
-		}
-		if ref := variable.ValueFrom.SecretKeyRef; ref != nil {
-			c.key(Source{v1alpha1.Secret, ref.Name}, reader, ref.Optional, ref.Key)
-		}
-		if ref := variable.ValueFrom.ConfigMapKeyRef; ref != nil {
-			c.key(Source{v1alpha1.ConfigMap, ref.Name}, reader, ref.Optional, ref.Key)
-		}
-	}
-}
-
-func (c collector) volume(part part, mounts []mount) {
-	if len(mounts) == 0 {
-		mounts, part.optional = []mount{{}}, true // The kubelet leaves such a volume out, so that no Pod waits for it.
-	}
-	for _, m := range mounts {
-		reference := c.add(part.source, Reader{Container: m.container, Channel: Volume}, part.optional, part.keysAt(m.subPath)...)
-		if part.optional {
-			continue
-		}
-		for _, item := range part.items {
-			reference.RequiredKeys = append(reference.RequiredKeys, item.Key)
-		}
-	}
-}
-
-func (c collector) references() []Reference {
-	result := make([]Reference, 0, len(c))
-	for _, reference := range c {
+	result := make([]Reference, 0, len(bySource))
+	for _, reference := range bySource {
 		slices.SortFunc(reference.Readers, func(a, b Reader) int {
 			return cmp.Or(cmp.Compare(a.Container, b.Container), cmp.Compare(a.Channel, b.Channel))
 		})
@@ -206,10 +104,66 @@ func (c collector) references() []Reference {
 		if reference.Whole {
 			reference.Keys = nil
 		}
-		result = append(result, *reference)
+		result = append(result, reference)
 	}
 	slices.SortFunc(result, func(a, b Reference) int { return a.Compare(b.Source) })
 	return result
+}
+
+// Fetches is Extract without merging. It has one reference for each time that the kubelet fetches a source: for the environment of a
+// container, or for a volume. A fetch succeeds only once all that it requires exists.
+func Fetches(spec *corev1.PodSpec) (fetches []Reference) {
+	mounts := map[string][]mount{}
+	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
+		for i := range containers {
+			container := &containers[i]
+			fetches = append(fetches, Merge(environment(container))...)
+			for _, m := range container.VolumeMounts {
+				mounts[m.Name] = append(mounts[m.Name], mount{container: container.Name, subPath: withoutDataDir(clean(m.SubPath))})
+			}
+		}
+	}
+	for i := range spec.Volumes {
+		volume := &spec.Volumes[i]
+		for _, part := range partsOf(volume) {
+			fetches = append(fetches, Merge(part.uses(mounts[volume.Name]))...)
+		}
+	}
+	return fetches
+}
+
+// use is one use of a source. Without keys the whole source is consumed.
+func use(source Source, reader Reader, optional bool, keys ...string) Reference {
+	reference := Reference{Source: source, Readers: []Reader{reader}, Whole: len(keys) == 0, Keys: keys, Required: !optional}
+	if !optional {
+		reference.RequiredKeys = keys
+	}
+	return reference
+}
+
+// environment lists the uses of sources by the environment of a container.
+func environment(container *corev1.Container) (uses []Reference) {
+	reader := Reader{Container: container.Name, Channel: Environment}
+	for _, from := range container.EnvFrom {
+		if ref := from.SecretRef; ref != nil {
+			uses = append(uses, use(Source{v1alpha1.Secret, ref.Name}, reader, isTrue(ref.Optional)))
+		}
+		if ref := from.ConfigMapRef; ref != nil {
+			uses = append(uses, use(Source{v1alpha1.ConfigMap, ref.Name}, reader, isTrue(ref.Optional)))
+		}
+	}
+	for _, variable := range container.Env {
+		if variable.ValueFrom == nil {
+			continue
+		}
+		if ref := variable.ValueFrom.SecretKeyRef; ref != nil {
+			uses = append(uses, use(Source{v1alpha1.Secret, ref.Name}, reader, isTrue(ref.Optional), ref.Key))
+		}
+		if ref := variable.ValueFrom.ConfigMapKeyRef; ref != nil {
+			uses = append(uses, use(Source{v1alpha1.ConfigMap, ref.Name}, reader, isTrue(ref.Optional), ref.Key))
+		}
+	}
+	return uses
 }
 
 func distinct(keys []string) []string {

@@ -40,6 +40,21 @@ func partsOf(volume *corev1.Volume) []part {
 	return parts
 }
 
+// uses lists the use of the part by each mount of its volume. The kubelet requires all items, whichever a mount shows.
+func (p part) uses(mounts []mount) (uses []Reference) {
+	if len(mounts) == 0 {
+		mounts, p.optional = []mount{{}}, true // The kubelet leaves such a volume out, so that no Pod waits for it.
+	}
+	for _, m := range mounts {
+		reference := use(p.source, Reader{Container: m.container, Channel: Volume}, p.optional, p.keysAt(m.subPath)...)
+		if !p.optional {
+			reference.RequiredKeys = p.keysAt("")
+		}
+		uses = append(uses, reference)
+	}
+	return uses
+}
+
 // keysAt lists the keys that a mount with this subPath shows. Nil means all keys.
 func (p part) keysAt(subPath string) []string {
 	if len(p.items) == 0 {
@@ -85,17 +100,4 @@ type mount struct {
 	container string
 	// subPath shows only a part of the volume, empty for all of it. An expression counts as all.
 	subPath string
-}
-
-// mountsByVolume maps each volume to its mounts.
-func mountsByVolume(spec *corev1.PodSpec) map[string][]mount {
-	mounts := map[string][]mount{}
-	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
-		for i := range containers {
-			for _, m := range containers[i].VolumeMounts {
-				mounts[m.Name] = append(mounts[m.Name], mount{container: containers[i].Name, subPath: withoutDataDir(clean(m.SubPath))})
-			}
-		}
-	}
-	return mounts
 }

@@ -79,11 +79,9 @@ type Pod struct {
 
 // PodOf reads a Pod.
 func PodOf(pod *corev1.Pod, own bool) Pod {
-	read := Pod{Name: pod.Name, Own: own, Finished: pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed}
+	read := Pod{Name: pod.Name, Own: own, Finished: rollout.Finished(pod)}
 	read.Task = pod.Spec.RestartPolicy == corev1.RestartPolicyNever || pod.Spec.RestartPolicy == corev1.RestartPolicyOnFailure
-	read.Ready = slices.ContainsFunc(pod.Status.Conditions, func(condition corev1.PodCondition) bool {
-		return condition.Type == corev1.PodReady && condition.Status == corev1.ConditionTrue
-	})
+	read.Ready = rollout.Condition(pod, corev1.PodReady).Status == corev1.ConditionTrue
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		if waiting := status.State.Waiting; waiting != nil && waiting.Reason == "CreateContainerConfigError" {
 			for _, reference := range deps.Extract(&pod.Spec) {

@@ -45,7 +45,7 @@ func PodsOf(objects []corev1.Pod) (pods []Pod) {
 // PodOf extracts the evidence of a Pod. It returns false for a Pod that has finished. Any other Pod may run containers, since the
 // kubelet reports none while it waits for a hook or an image.
 func PodOf(pod *corev1.Pod) (Pod, bool) {
-	if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+	if rollout.Finished(pod) {
 		return Pod{}, false
 	}
 	evidence := Pod{

@@ -7,6 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // scheduledAt returns when a Pod was scheduled, zero if it has no node. The API server records a binding in the condition PodScheduled.
@@ -15,13 +17,9 @@ func scheduledAt(pod *corev1.Pod) time.Time {
 	if pod.Spec.NodeName == "" {
 		return time.Time{}
 	}
-	for _, condition := range pod.Status.Conditions {
-		if condition.Type != corev1.PodScheduled || condition.Status != corev1.ConditionTrue {
-			continue
-		}
-		if condition.LastTransitionTime.After(pod.CreationTimestamp.Time) && setByServer(pod) {
-			return condition.LastTransitionTime.Time
-		}
+	scheduled := rollout.Condition(pod, corev1.PodScheduled)
+	if scheduled.Status == corev1.ConditionTrue && scheduled.LastTransitionTime.After(pod.CreationTimestamp.Time) && setByServer(pod) {
+		return scheduled.LastTransitionTime.Time
 	}
 	return pod.CreationTimestamp.Time
 }

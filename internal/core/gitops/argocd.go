@@ -10,6 +10,8 @@ import (
 	"github.com/dlclark/regexp2"
 	"github.com/gobwas/glob"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
 // Keys by which Argo CD marks what it deploys (argoproj/argo-cd, common/common.go).
@@ -151,6 +153,20 @@ func (a *Application) local(registered []string) bool {
 	server, name := strings.TrimRight(a.Destination.Server, "/"), a.Destination.Name
 	return server == localServer || name == localName || name != "" && slices.Contains(registered, name) ||
 		server != "" && slices.ContainsFunc(registered, func(url string) bool { return strings.TrimRight(url, "/") == server })
+}
+
+// Status implements Owner.
+func (a *Application) Status() *v1alpha1.Owner {
+	return &v1alpha1.Owner{
+		Provider: v1alpha1.ProviderArgoCD, Kind: "Application", Namespace: a.Namespace, Name: a.Name, Project: a.ProjectName(),
+	}
+}
+
+// argoOwner is an Application as the owner of one workload.
+type argoOwner struct {
+	*Application
+	argo     *ArgoCD
+	workload Workload
 }
 
 // whyNotOwner says why the Application does not own the workload. It is empty for an owner.

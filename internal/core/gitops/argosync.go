@@ -7,9 +7,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
-// active holds while the status of the Application means nothing: it is being deleted, or its reconciliation is
+// Active holds while the status of the Application means nothing: it is being deleted, or its reconciliation is
 // switched off.
-func (a *Application) active() *Hold {
+func (a *Application) Active() *Hold {
 	switch {
 	case a.Deleting:
 		return hold(stored.OwnerDeleting, a.String()+" is being deleted")
@@ -20,13 +20,13 @@ func (a *Application) active() *Hold {
 	}
 }
 
-// synced holds until the Application is in sync with its current spec and no operation runs. The sync status alone is not enough, because
+// Synced holds until the Application is in sync with its current spec and no operation runs. The sync status alone is not enough, because
 // Argo CD starts an operation before it stores the difference it found. Health is ignored: an unhealthy workload often needs its restart.
 // The result of the last operation is ignored too, because Argo CD does not repeat a failed one.
-func (a *Application) synced(w Workload) *Hold {
+func (a argoOwner) Synced() *Hold {
 	switch {
 	case a.Operation != nil:
-		return hold(stored.SyncInProgress, a.String()+" has an operation in progress"+a.Operation.progress(w))
+		return hold(stored.SyncInProgress, a.String()+" has an operation in progress"+a.Operation.progress(a.workload))
 	case a.RefreshRequested:
 		return hold(stored.SyncInProgress, a.String()+" is about to be compared again")
 	case a.Sync.Status == "":
@@ -39,7 +39,7 @@ func (a *Application) synced(w Workload) *Hold {
 	case a.Sync.Outdated:
 		return hold(stored.SyncInProgress, a.String()+" has changed and has not been compared since")
 	case a.Sync.Status != statusSynced && !a.onlySurplus():
-		return hold(stored.OutOfSync, a.String()+" is "+a.Sync.Status+a.conditions()+a.difference(w))
+		return hold(stored.OutOfSync, a.String()+" is "+a.Sync.Status+a.conditions()+a.difference(a.workload))
 	default:
 		return nil
 	}

@@ -37,10 +37,10 @@ type SyncWindow struct {
 	ManualSync bool `json:"manualSync"`
 }
 
-// windows holds while the sync windows of the Application's project do not permit a sync. A restart by KICK counts as
+// Windows holds while the sync windows of the Application's project do not permit a sync. A restart by KICK counts as
 // automated, and as manual if a person asked for it.
-func (c *ArgoCD) windows(a *Application, now time.Time, manual bool) (closed *Hold) {
-	plane := c.Planes[a.ControllerNamespace]
+func (a argoOwner) Windows(now time.Time, manual bool) (closed *Hold) {
+	plane := a.argo.Planes[a.ControllerNamespace]
 	project, known := plane.Projects[a.ProjectName()]
 	name := fmt.Sprintf("AppProject %s/%s", a.ControllerNamespace, a.ProjectName())
 	defer func() {
@@ -51,24 +51,18 @@ func (c *ArgoCD) windows(a *Application, now time.Time, manual bool) (closed *Ho
 		}
 	}()
 	switch {
-	case !known && len(c.Within) > 0:
-		return hold(stored.ProjectUnknown, fmt.Sprintf("%s of %s is %s", name, a, c.nowhere()))
+	case !known && len(a.argo.Within) > 0:
+		return hold(stored.ProjectUnknown, fmt.Sprintf("%s of %s is %s", name, a, a.argo.nowhere()))
 	case !known:
 		return hold(stored.ProjectUnknown, fmt.Sprintf("%s of %s does not exist", name, a))
 	case !project.permits(a.Namespace, a.ControllerNamespace):
 		return hold(stored.ProjectUnknown, fmt.Sprintf("%s does not admit %s: add its namespace to sourceNamespaces", name, a))
 	}
-	return plane.evaluate(&project, a, windowQuery{now: now, manual: manual})
-}
-
-// windowQuery describes the restart for which the windows are evaluated.
-type windowQuery struct {
-	now    time.Time
-	manual bool
+	return plane.evaluate(&project, a.Application, now, manual)
 }
 
 // evaluate checks the windows that match the Application, in its project and in inherited projects.
-func (p *Plane) evaluate(project *Project, a *Application, query windowQuery) *Hold {
+func (p *Plane) evaluate(project *Project, a *Application, now time.Time, manual bool) *Hold {
 	var matching []window
 	for _, source := range append([]Project{*project}, p.inherited(project)...) {
 		for _, written := range source.Windows {
@@ -83,17 +77,16 @@ func (p *Plane) evaluate(project *Project, a *Application, query windowQuery) *H
 			matching = append(matching, parsed)
 		}
 	}
-	if permitted(matching, query.now, query.manual) {
+	if permitted(matching, now, manual) {
 		return nil
 	}
 	closed := hold(stored.OutsideSchedule, fmt.Sprintf("the sync windows of AppProject %s/%s are closed for %s",
 		a.ControllerNamespace, project.Name, a))
-	opensAt, recheckAt := opening(matching, query)
-	closed.OpensAt, closed.RecheckAt = opensAt, recheckAt
+	closed.OpensAt, closed.RecheckAt = opening(matching, now, manual)
 	switch {
-	case !opensAt.IsZero():
-		closed.Message += ", until " + opensAt.Format(time.RFC3339)
-	case recheckAt.IsZero():
+	case !closed.OpensAt.IsZero():
+		closed.Message += ", until " + closed.OpensAt.Format(time.RFC3339)
+	case closed.RecheckAt.IsZero():
 		closed.Message += ", and do not open within a year"
 	}
 	return closed
@@ -217,19 +210,19 @@ func permitted(windows []window, at time.Time, manual bool) bool {
 
 // opening finds the next instant at which the windows permit a sync. Both times are zero if there is none. If the search
 // runs out of steps, only recheckAt is set.
-func opening(windows []window, query windowQuery) (opensAt, recheckAt time.Time) {
-	if soon := query.now.Add(time.Second); permitted(windows, soon, query.manual) {
+func opening(windows []window, now time.Time, manual bool) (opensAt, recheckAt time.Time) {
+	if soon := now.Add(time.Second); permitted(windows, soon, manual) {
 		return soon, soon // A window that begins at this very instant is active after it.
 	}
-	at := query.now
+	at := now
 	for range maxWindowSteps {
 		edge := nextEdge(windows, at)
-		if edge.IsZero() || edge.Sub(query.now) > schedule.Horizon {
+		if edge.IsZero() || edge.Sub(now) > schedule.Horizon {
 			return time.Time{}, time.Time{}
 		}
 		// A window is active after its start and no longer at its end.
 		for _, instant := range []time.Time{edge, edge.Add(time.Second)} {
-			if permitted(windows, instant, query.manual) {
+			if permitted(windows, instant, manual) {
 				return edge, instant
 			}
 		}

@@ -3,7 +3,9 @@ package gitops
 import (
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
@@ -105,8 +107,16 @@ func (o *FluxObject) whyNotOwner(w Workload) string {
 	}
 }
 
-// active holds while the status of the object means nothing.
-func (o *FluxObject) active() *Hold {
+// Status implements Owner.
+func (o *FluxObject) Status() *v1alpha1.Owner {
+	return &v1alpha1.Owner{Provider: v1alpha1.ProviderFlux, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
+}
+
+// Windows never holds, because Flux has no sync windows.
+func (*FluxObject) Windows(time.Time, bool) *Hold { return nil }
+
+// Active holds while the status of the object means nothing.
+func (o *FluxObject) Active() *Hold {
 	switch {
 	case o.Deleting:
 		return hold(stored.OwnerDeleting, o.String()+" is being deleted")
@@ -117,9 +127,9 @@ func (o *FluxObject) active() *Hold {
 	}
 }
 
-// synced holds until the object has applied its current spec and source and is idle. Ready alone is not enough: a
+// Synced holds until the object has applied its current spec and source and is idle. Ready alone is not enough: a
 // HelmRelease stays Ready while it looks for work.
-func (o *FluxObject) synced() *Hold {
+func (o *FluxObject) Synced() *Hold {
 	switch {
 	case o.Requested:
 		return hold(stored.SyncInProgress, o.String()+" was asked to reconcile and has not yet")

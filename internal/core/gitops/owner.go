@@ -11,30 +11,37 @@ import (
 )
 
 // Owner is the one object that deploys a workload.
-type Owner struct {
-	facts       *Facts
-	application *Application
-	flux        *FluxObject
+type Owner interface {
+	// String is the kind, namespace and name.
+	String() string
+	// Status is the owner as a request shows it.
+	Status() *v1alpha1.Owner
+	// Active holds while the owner is being deleted or suspended.
+	Active() *Hold
+	// Windows holds while the sync windows of the owner are closed. A closed window may still admit a manual restart.
+	Windows(now time.Time, manual bool) *Hold
+	// Synced holds while the owner is out of sync or syncing.
+	Synced() *Hold
 }
 
 // Owner returns the single owner of the workload, or a hold that says why there is none. Auto asks both tools and prefers neither.
 func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Hold) {
 	if blocked := f.unavailable(provider); blocked != nil {
-		return Owner{}, blocked
+		return nil, blocked
 	}
 	owners := f.Owners(provider)
 	switch len(owners) {
 	case 1:
 		return owners[0], nil
 	case 0:
-		return Owner{}, hold(stored.OwnerUnknown, f.unknown(provider))
+		return nil, hold(stored.OwnerUnknown, f.unknown(provider))
 	default:
 		names := make([]string, len(owners))
 		for i, owner := range owners {
 			names[i] = owner.String()
 		}
 		slices.Sort(names)
-		return Owner{}, hold(stored.MultipleOwners,
+		return nil, hold(stored.MultipleOwners,
 			"the workload has to have one owner and is listed by several: "+strings.Join(names, ", "))
 	}
 }
@@ -45,14 +52,14 @@ func (f *Facts) Owners(provider v1alpha1.GitOpsProvider) []Owner {
 	if asks(provider, v1alpha1.ProviderArgoCD) && f.ArgoCD.Presence == Readable {
 		for i := range f.ArgoCD.Applications {
 			if a := &f.ArgoCD.Applications[i]; f.ArgoCD.whyNotOwner(a, f.Workload) == "" {
-				owners = append(owners, Owner{facts: f, application: a})
+				owners = append(owners, argoOwner{a, &f.ArgoCD, f.Workload})
 			}
 		}
 	}
 	if asks(provider, v1alpha1.ProviderFlux) && f.Flux.Presence == Readable {
 		for i := range f.Flux.Objects {
 			if o := &f.Flux.Objects[i]; o.whyNotOwner(f.Workload) == "" {
-				owners = append(owners, Owner{facts: f, flux: o})
+				owners = append(owners, o)
 			}
 		}
 	}
@@ -171,49 +178,4 @@ func (f *Facts) otherClaims(provider v1alpha1.GitOpsProvider) []string {
 		seen = append(seen, "it was installed by Helm alone")
 	}
 	return seen
-}
-
-// String is the kind, namespace and name.
-func (o Owner) String() string {
-	if o.application != nil {
-		return o.application.String()
-	}
-	return o.flux.String()
-}
-
-// Status is the owner as a request shows it.
-func (o Owner) Status() *v1alpha1.Owner {
-	if a := o.application; a != nil {
-		return &v1alpha1.Owner{
-			Provider: v1alpha1.ProviderArgoCD, Kind: "Application", Namespace: a.Namespace, Name: a.Name, Project: a.ProjectName(),
-		}
-	}
-	return &v1alpha1.Owner{
-		Provider: v1alpha1.ProviderFlux, Kind: o.flux.Kind, Namespace: o.flux.Namespace, Name: o.flux.Name,
-	}
-}
-
-// Active holds while the owner is being deleted or suspended.
-func (o Owner) Active() *Hold {
-	if o.application != nil {
-		return o.application.active()
-	}
-	return o.flux.active()
-}
-
-// Windows holds while the sync windows of the owner are closed, by the rules of Argo CD; Flux has none. A closed window may
-// still admit a manual restart.
-func (o Owner) Windows(now time.Time, manual bool) *Hold {
-	if o.application == nil {
-		return nil
-	}
-	return o.facts.ArgoCD.windows(o.application, now, manual)
-}
-
-// Synced holds while the owner is out of sync or syncing.
-func (o Owner) Synced() *Hold {
-	if o.application != nil {
-		return o.application.synced(o.facts.Workload)
-	}
-	return o.flux.synced()
 }

@@ -6,15 +6,15 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
+
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // HeldClaim warns that the restart of a Deployment may deadlock: new Pods have to be ready before old Pods stop, but need a
 // volume that only one node or Pod may use. It is empty if there is no such risk.
 func HeldClaim(deployment *appsv1.Deployment, claims []corev1.PersistentVolumeClaim) string {
-	if !keepsOld(deployment) {
-		return ""
+	if state := rollout.OfDeployment(deployment); state.Replicas == 0 || state.Keeps < state.Replicas {
+		return "" // Some old Pod stops before a new one is available.
 	}
 	for i := range deployment.Spec.Template.Spec.Volumes {
 		mounted := deployment.Spec.Template.Spec.Volumes[i].PersistentVolumeClaim
@@ -29,19 +29,6 @@ func HeldClaim(deployment *appsv1.Deployment, claims []corev1.PersistentVolumeCl
 			"the strategy Recreate avoids that", mounted.ClaimName, claims[at].Spec.AccessModes[0])
 	}
 	return ""
-}
-
-// keepsOld reports whether every old Pod runs until a new one is available.
-func keepsOld(deployment *appsv1.Deployment) bool {
-	if deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
-		return false
-	}
-	rolling, replicas := deployment.Spec.Strategy.RollingUpdate, int(ptr.Deref(deployment.Spec.Replicas, 1))
-	if replicas == 0 || rolling == nil || rolling.MaxUnavailable == nil {
-		return replicas > 0
-	}
-	unavailable, err := intstr.GetScaledValueFromIntOrPercent(rolling.MaxUnavailable, replicas, false)
-	return err == nil && unavailable == 0
 }
 
 // single reports whether a volume is for one node or Pod alone.

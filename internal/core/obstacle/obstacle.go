@@ -9,6 +9,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // Evidence is what is known of the Pods of a rollout.
@@ -67,22 +69,18 @@ func newestFirst(a, b *corev1.Pod) int {
 // holdsUp reports whether the Pod blocks the rollout: it is not ready, or does not terminate.
 func holdsUp(pod *corev1.Pod, now time.Time) bool {
 	if pod.DeletionTimestamp != nil {
-		return overdue(pod, now)
+		return pod.DeletionTimestamp.Time.Before(now) // Its grace period ends at the deletion timestamp.
 	}
-	ready := condition(pod, corev1.PodReady)
-	return ready == nil || ready.Status != corev1.ConditionTrue
+	return !rollout.Ready(pod)
 }
 
-// overdue reports whether a terminating Pod has exceeded its grace period, which ends at the deletion timestamp.
-func overdue(pod *corev1.Pod, now time.Time) bool { return pod.DeletionTimestamp.Time.Before(now) }
-
 func (e Evidence) why(pod *corev1.Pod) string {
-	switch scheduled := condition(pod, corev1.PodScheduled); {
+	switch scheduled := rollout.Condition(pod, corev1.PodScheduled); {
 	case pod.DeletionTimestamp != nil && len(pod.Finalizers) > 0:
 		return fmt.Sprintf("does not go: it waits for the finalizer %s", pod.Finalizers[0])
 	case pod.DeletionTimestamp != nil:
 		return fmt.Sprintf("does not go within its grace period; its node is %s", pod.Spec.NodeName)
-	case scheduled != nil && scheduled.Status == corev1.ConditionFalse:
+	case scheduled.Status == corev1.ConditionFalse:
 		return "waits for a node: " + cmp.Or(scheduled.Message, scheduled.Reason)
 	}
 	for _, statuses := range [][]corev1.ContainerStatus{pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses} {
@@ -112,7 +110,7 @@ func (e Evidence) whyQuiet(pod *corev1.Pod) string {
 			return fmt.Sprintf("is not ready: its init container %s is still running", status.Name)
 		}
 	}
-	if ready := condition(pod, corev1.PodReady); ready != nil && ready.Message != "" {
+	if ready := rollout.Condition(pod, corev1.PodReady); ready.Message != "" {
 		return "runs and is not ready: " + ready.Message
 	}
 	return "runs and is not ready"
@@ -181,12 +179,4 @@ func claimsOf(pod *corev1.Pod) []string {
 		}
 	}
 	return claims
-}
-
-func condition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodCondition {
-	i := slices.IndexFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
-	if i < 0 {
-		return nil
-	}
-	return &pod.Status.Conditions[i]
 }

@@ -45,7 +45,7 @@ func (s State) Stragglers(pods []corev1.Pod, present *Revision, down map[string]
 		found.MovedAt = instant.Latest(found.MovedAt, pod.CreationTimestamp.Time)
 		if made(pod, present) && Ready(pod) {
 			found.Ready++
-			found.MovedAt = instant.Latest(found.MovedAt, readiness(pod).LastTransitionTime.Time)
+			found.MovedAt = instant.Latest(found.MovedAt, Condition(pod, corev1.PodReady).LastTransitionTime.Time)
 		}
 		if pod.DeletionTimestamp != nil && !made(pod, present) {
 			found.LeaveBy = instant.Latest(found.LeaveBy, pod.DeletionTimestamp.Time)
@@ -121,11 +121,11 @@ func Suspects(pods []corev1.Pod) []string {
 // terminating Pod at once, so that Pod occupies no place.
 func placeOf(pod *corev1.Pod) string {
 	controller := metav1.GetControllerOfNoCopy(pod)
-	finished := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
+	leaves := Finished(pod) || pod.DeletionTimestamp != nil
 	switch {
 	case controller != nil && controller.Kind == "DaemonSet":
 		return "on " + pod.Spec.NodeName
-	case controller != nil && controller.Kind == "ReplicaSet" && (finished || pod.DeletionTimestamp != nil):
+	case controller != nil && controller.Kind == "ReplicaSet" && leaves:
 		return ""
 	default:
 		return pod.Name
@@ -134,17 +134,22 @@ func placeOf(pod *corev1.Pod) string {
 
 // Ready reports whether a Pod is ready and stays.
 func Ready(pod *corev1.Pod) bool {
-	ready := readiness(pod)
-	return pod.DeletionTimestamp == nil && ready != nil && ready.Status == corev1.ConditionTrue
+	return pod.DeletionTimestamp == nil && Condition(pod, corev1.PodReady).Status == corev1.ConditionTrue
 }
 
-func readiness(pod *corev1.Pod) *corev1.PodCondition {
-	for i := range pod.Status.Conditions {
-		if pod.Status.Conditions[i].Type == corev1.PodReady {
-			return &pod.Status.Conditions[i]
+// Finished reports whether a Pod has ended for good.
+func Finished(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+}
+
+// Condition returns a condition of a Pod, the zero value for none.
+func Condition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
+	for _, condition := range pod.Status.Conditions {
+		if condition.Type == kind {
+			return condition
 		}
 	}
-	return nil
+	return corev1.PodCondition{}
 }
 
 func made(pod *corev1.Pod, revision *Revision) bool { return revision.Has(OriginOf(pod)) }

@@ -136,7 +136,7 @@ func (s Schedule) NextDate(after time.Time) time.Time {
 	var next time.Time
 	for _, w := range s.windows {
 		if w.once != nil {
-			next = instant.Earliest(next, instant.Earliest(w.nextStart(after), w.nextEnd(after)))
+			next = instant.Earliest(next, instant.Earliest(ifAfter(w.once.From, after), ifAfter(w.once.To, after)))
 		}
 	}
 	return next

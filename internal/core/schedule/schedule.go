@@ -49,15 +49,12 @@ func Parse(windows []v1alpha1.Window, path *field.Path) (Schedule, field.ErrorLi
 // Open reports whether a restart may run at the instant: some Allow window is active, where there are any, and no Deny
 // window is.
 func (s Schedule) Open(at time.Time) bool {
-	return !s.closed && s.allowed(at) && !s.active(v1alpha1.WindowDeny, at)
+	allowed := !s.allowing || s.active(v1alpha1.WindowAllow, at)
+	return !s.closed && allowed && !s.active(v1alpha1.WindowDeny, at)
 }
 
 // Invalid reports whether the schedule is closed because it did not parse.
 func (s Schedule) Invalid() bool { return s.closed }
-
-func (s Schedule) allowed(at time.Time) bool {
-	return !s.allowing || s.active(v1alpha1.WindowAllow, at)
-}
 
 func (s Schedule) active(kind v1alpha1.WindowKind, at time.Time) bool {
 	return slices.ContainsFunc(s.windows, func(w Window) bool { return w.kind == kind && w.activeAt(at) })

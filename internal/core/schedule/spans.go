@@ -92,5 +92,17 @@ func (s Schedule) Denied() Schedule {
 	return denied
 }
 
+// Endless returns the indexes of the windows that do not close within the horizon, because they start again before they end.
+func (s Schedule) Endless(from time.Time) (endless []int) {
+	for _, w := range s.windows {
+		w.kind = v1alpha1.WindowAllow
+		alone := Schedule{allowing: true, windows: []Window{w}}
+		if w.once == nil && newSearch([]Schedule{alone}, from, effort).find(false, from.Add(Horizon)) == absent {
+			endless = append(endless, w.index)
+		}
+	}
+	return endless
+}
+
 // Windows of the schedule that parsed.
 func (s Schedule) Windows() []Window { return s.windows }

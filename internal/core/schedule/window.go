@@ -94,25 +94,13 @@ func (w Window) activeAt(at time.Time) bool {
 	return !start.IsZero() && !start.After(at)
 }
 
-// nextEnd returns the first end of a window after the given instant, the zero time if there is none.
-func (w Window) nextEnd(after time.Time) time.Time {
-	if w.once != nil {
-		return ifAfter(w.once.To, after)
-	}
-	start := w.nextStart(after.Add(-w.duration))
-	if start.IsZero() {
-		return start
-	}
-	return start.Add(w.duration)
-}
-
 // stateAt reports whether the window is active, and until when it certainly stays as it is. The zero time stands for ever.
 func (w Window) stateAt(at time.Time) (active bool, until time.Time) {
 	if w.once != nil {
 		if w.activeAt(at) {
 			return true, w.once.To
 		}
-		return false, w.nextStart(at)
+		return false, ifAfter(w.once.From, at)
 	}
 	start := w.nextStart(at.Add(-w.duration))
 	if start.IsZero() || start.After(at) {
@@ -141,12 +129,9 @@ func (w Window) lastsUntil(start time.Time) time.Time {
 	return instant.Latest(end, instant.Earliest(last.Add(w.duration), zone.end))
 }
 
-// nextStart returns the first start after the given instant, the zero time if there is none. It goes through the spans
-// between changes of the zone's clock, within which the wall clock runs evenly.
+// nextStart returns the first start of a recurring window after the given instant, the zero time if there is none. It goes through the
+// spans between changes of the zone's clock, within which the wall clock runs evenly.
 func (w Window) nextStart(after time.Time) time.Time {
-	if w.once != nil {
-		return ifAfter(w.once.From, after)
-	}
 	for {
 		now := spanAt(after, w.zone)
 		start := w.starts.next(now.wall(after))
