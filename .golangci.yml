@@ -108,7 +108,6 @@ linters:
           - k8s.io/apimachinery/pkg/util/intstr
           - k8s.io/apimachinery/pkg/util/sets
           - k8s.io/apimachinery/pkg/util/validation
-          - k8s.io/apimachinery/pkg/util/wait
           - k8s.io/utils/ptr
         cluster:
           files:

@@ -5,10 +5,9 @@ import (
 	"strconv"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
@@ -140,7 +139,8 @@ func parseProject(_ Options, object *unstructured.Unstructured) any {
 	var read argoProject
 	decode(object, &read)
 	return &gitops.Project{
-		Name: object.GetName(), Labels: object.GetLabels(), SourceNamespaces: read.Spec.SourceNamespaces, Windows: read.Spec.SyncWindows,
+		Namespace: object.GetNamespace(), Name: object.GetName(), Labels: object.GetLabels(),
+		SourceNamespaces: read.Spec.SourceNamespaces, Windows: read.Spec.SyncWindows,
 	}
 }
 
@@ -153,6 +153,7 @@ type globalProject struct {
 func parseSettings(_ Options, object *unstructured.Unstructured) any {
 	data, _, _ := unstructured.NestedStringMap(object.Object, "data")
 	plane := &gitops.Plane{
+		Namespace:      object.GetNamespace(),
 		InstallationID: data["installationID"], LabelTracking: data["application.resourceTrackingMethod"] == "label",
 	}
 	var read []globalProject
@@ -160,10 +161,7 @@ func parseSettings(_ Options, object *unstructured.Unstructured) any {
 		return plane // Argo CD goes on without global projects, too.
 	}
 	for _, global := range read {
-		selector, err := metav1.LabelSelectorAsSelector(&global.LabelSelector)
-		if err != nil {
-			selector = nil
-		}
+		selector, _ := metav1.LabelSelectorAsSelector(&global.LabelSelector) // It is nil if it does not parse.
 		plane.Globals = append(plane.Globals, gitops.GlobalProject{Selector: selector, Project: global.ProjectName})
 	}
 	return plane
@@ -175,26 +173,25 @@ func (s watches) argoCD(w *gitops.Workload, availability gitops.Availability) gi
 	if facts.Presence != gitops.Readable {
 		return facts
 	}
-	listing := s.indexed(applicationKind, workloadIndex, idKey(w.ID()))
-	for _, a := range factsOf[gitops.Application](append(listing, s.tracked(w)...)) {
-		facts.Applications = append(facts.Applications, *a)
-		s.addPlane(facts.Planes, a)
+	facts.Applications = distinct[gitops.Application](append(s.listing(applicationKind, w), s.tracked(w)...))
+	for i := range facts.Applications {
+		s.addPlane(facts.Planes, &facts.Applications[i])
 	}
 	return facts
 }
 
 // tracked returns the Applications that the tracking annotation of a workload names.
-func (s watches) tracked(w *gitops.Workload) []*entry {
+func (s watches) tracked(w *gitops.Workload) []any {
 	id, ok := gitops.ParseTrackingID(w.Annotations[gitops.TrackingAnnotation])
 	if !ok {
 		return nil
 	}
 	if id.AppNamespace != "" {
-		return s.named(applicationKind, id.AppNamespace, id.App)
+		return []any{s[applicationKind].Get(id.AppNamespace, id.App)}
 	}
-	return slices.DeleteFunc(s.indexed(applicationKind, nameIndex, id.App), func(e *entry) bool {
-		a, ok := e.facts.(*gitops.Application)
-		return !ok || a.Namespace != a.ControllerNamespace
+	return slices.DeleteFunc(s[applicationKind].ByIndex(nameIndex, id.App), func(object any) bool {
+		a := object.(*gitops.Application)
+		return a.Namespace != a.ControllerNamespace
 	})
 }
 
@@ -211,7 +208,7 @@ func (s watches) addPlane(planes map[string]gitops.Plane, a *gitops.Application)
 		names = append(names, global.Project)
 	}
 	for _, name := range names {
-		for _, project := range factsOf[gitops.Project](s.named(projectKind, namespace, name)) {
+		if project, exists := s[projectKind].Get(namespace, name).(*gitops.Project); exists {
 			plane.Projects[name] = *project
 		}
 	}
@@ -220,8 +217,8 @@ func (s watches) addPlane(planes map[string]gitops.Plane, a *gitops.Application)
 
 // settings returns the settings of a control plane, without its projects.
 func (s watches) settings(namespace string) gitops.Plane {
-	if found := factsOf[gitops.Plane](s.named(settingsKind, namespace, settingsName)); len(found) > 0 {
-		return *found[0]
+	if plane, exists := s[settingsKind].Get(namespace, settingsName).(*gitops.Plane); exists {
+		return *plane
 	}
 	return gitops.Plane{}
 }
@@ -233,9 +230,9 @@ func (s watches) usersOf(plane string, project *gitops.Project) []gitops.ID {
 		project = nil
 	}
 	var ids []gitops.ID
-	for _, e := range s.indexed(applicationKind, planeIndex, plane) {
-		if a, ok := e.facts.(*gitops.Application); ok && (project == nil || a.ProjectName() == project.Name) {
-			ids = append(ids, listedBy(e)...)
+	for _, a := range s[applicationKind].ByIndex(planeIndex, plane) {
+		if project == nil || a.(*gitops.Application).ProjectName() == project.Name {
+			ids = append(ids, listedBy(a)...)
 		}
 	}
 	return ids

@@ -132,15 +132,10 @@ func (s watches) flux(w *gitops.Workload, availability gitops.Availability) gito
 	if facts.Presence != gitops.Readable {
 		return facts
 	}
-	var found []*entry
-	for _, kind := range []string{gitops.Kustomization, gitops.HelmRelease} {
-		found = append(found, s.indexed(kind, workloadIndex, idKey(w.ID()))...)
-	}
+	found := append(s.listing(gitops.Kustomization, w), s.listing(gitops.HelmRelease, w)...)
 	for _, claim := range gitops.FluxClaims(*w) {
-		found = append(found, s.named(claim.Kind, claim.Namespace, claim.Name)...)
+		found = append(found, s[claim.Kind].Get(claim.Namespace, claim.Name))
 	}
-	for _, o := range factsOf[gitops.FluxObject](found) {
-		facts.Objects = append(facts.Objects, *o)
-	}
+	facts.Objects = distinct[gitops.FluxObject](found)
 	return facts
 }

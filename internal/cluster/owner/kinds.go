@@ -1,12 +1,12 @@
 package owner
 
 import (
+	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -32,7 +32,8 @@ type kind struct {
 	name     string
 	provider v1alpha1.GitOpsProvider
 	resource schema.GroupVersionResource
-	// parse reduces an object to the facts that the cache keeps.
+	// parse reduces an object to the facts that the cache keeps. The specs of Applications and HelmReleases may hold passwords, and
+	// their statuses grow large; neither is kept.
 	parse func(Options, *unstructured.Unstructured) any
 	// object is the only name that is read, empty for all.
 	object string
@@ -75,27 +76,16 @@ func kindsOf(providers []v1alpha1.GitOpsProvider) []*kind {
 	return list
 }
 
-// entry is what the cache keeps of an object: its name and the facts. The specs of Applications and HelmReleases may hold
-// passwords, and their statuses grow large; neither is kept.
-type entry struct {
-	types.NamespacedName
-
-	kind  string
-	facts any
-}
-
-// factsOf returns the facts of type T among the entries, once for each object.
-func factsOf[T any](entries []*entry) []*T {
-	var found []*T
+// distinct returns each of the cached objects once. Two lookups may find different versions of an object, or nil.
+func distinct[T any](cached []any) (objects []T) {
 	seen := sets.New[string]()
-	for _, e := range entries {
-		key := e.kind + "/" + e.Namespace + "/" + e.Name
-		if facts, ok := e.facts.(*T); ok && !seen.Has(key) {
-			seen.Insert(key)
-			found = append(found, facts)
+	for _, object := range cached {
+		if named, exists := object.(fmt.Stringer); exists && !seen.Has(named.String()) {
+			seen.Insert(named.String())
+			objects = append(objects, *object.(*T))
 		}
 	}
-	return found
+	return objects
 }
 
 // workloadID returns the ID of an inventory entry. It returns false if the object is not a workload.
@@ -105,14 +95,6 @@ func workloadID(group, kind, namespace, name string) (gitops.ID, bool) {
 		return gitops.ID{}, false
 	}
 	return id, true
-}
-
-// entry reads an object into an entry.
-func (k *kind) entry(options Options, object *unstructured.Unstructured) *entry {
-	return &entry{
-		NamespacedName: types.NamespacedName{Namespace: object.GetNamespace(), Name: object.GetName()},
-		kind:           k.name, facts: k.parse(options, object),
-	}
 }
 
 // decode fills a struct from an object. It stops at a field of an unexpected type. The remaining fields stay zero, and zero

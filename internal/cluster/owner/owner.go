@@ -110,53 +110,36 @@ func (r *Reader) Presence(ctx context.Context, provider v1alpha1.GitOpsProvider)
 func (r *Reader) Live(ctx context.Context, facts gitops.Facts) (gitops.Facts, error) {
 	ctx, cancel := context.WithTimeout(ctx, liveTimeout)
 	defer cancel()
-	owners := facts.Owners(v1alpha1.ProviderAuto)
-	for i := range owners {
-		shown := owners[i].Status()
+	for _, owner := range facts.Owners(v1alpha1.ProviderAuto) {
+		shown := owner.Status()
 		kind := kinds[shown.Kind]
 		live, err := r.dynamic.Resource(kind.resource).Namespace(shown.Namespace).Get(ctx, shown.Name, metav1.GetOptions{})
 		switch {
 		case apierrors.IsNotFound(err):
-			facts = without(facts, shown)
+			facts = replaced(facts, owner, nil)
+		case apierrors.IsForbidden(err) && shown.Provider == v1alpha1.ProviderArgoCD:
+			facts.ArgoCD.Availability = gitops.Availability{Presence: gitops.Unreadable, Message: err.Error()}
 		case apierrors.IsForbidden(err):
-			facts = unreadable(facts, shown.Provider, err.Error())
+			facts.Flux.Availability = gitops.Availability{Presence: gitops.Unreadable, Message: err.Error()}
 		case err != nil:
-			return gitops.Facts{}, fmt.Errorf("read %s %s/%s: %w", shown.Kind, shown.Namespace, shown.Name, err)
+			return gitops.Facts{}, fmt.Errorf("read %s: %w", owner, err)
 		default:
-			facts = with(without(facts, shown), kind.parse(r.options, live))
+			facts = replaced(facts, owner, kind.parse(r.options, live))
 		}
 	}
 	return facts, nil
 }
 
-// without returns the facts without an object.
-func without(facts gitops.Facts, gone *v1alpha1.Owner) gitops.Facts {
-	facts.ArgoCD.Applications = slices.DeleteFunc(slices.Clone(facts.ArgoCD.Applications), func(a gitops.Application) bool {
-		return gone.Kind == applicationKind && a.Namespace == gone.Namespace && a.Name == gone.Name
-	})
-	facts.Flux.Objects = slices.DeleteFunc(slices.Clone(facts.Flux.Objects), func(o gitops.FluxObject) bool {
-		return gone.Kind == o.Kind && o.Namespace == gone.Namespace && o.Name == gone.Name
-	})
-	return facts
-}
-
-// with returns the facts with an object.
-func with(facts gitops.Facts, object any) gitops.Facts {
-	switch o := object.(type) {
+// replaced returns the facts with the live object in the place of an owner. The object is nil for an owner that is gone.
+func replaced(facts gitops.Facts, owner gitops.Owner, live any) gitops.Facts {
+	name, argo, flux := owner.String(), &facts.ArgoCD, &facts.Flux
+	argo.Applications = slices.DeleteFunc(slices.Clone(argo.Applications), func(a gitops.Application) bool { return a.String() == name })
+	flux.Objects = slices.DeleteFunc(slices.Clone(flux.Objects), func(o gitops.FluxObject) bool { return o.String() == name })
+	switch o := live.(type) {
 	case *gitops.Application:
-		facts.ArgoCD.Applications = append(facts.ArgoCD.Applications, *o)
+		argo.Applications = append(argo.Applications, *o)
 	case *gitops.FluxObject:
-		facts.Flux.Objects = append(facts.Flux.Objects, *o)
-	}
-	return facts
-}
-
-func unreadable(facts gitops.Facts, provider v1alpha1.GitOpsProvider, message string) gitops.Facts {
-	now := gitops.Availability{Presence: gitops.Unreadable, Message: message}
-	if provider == v1alpha1.ProviderArgoCD {
-		facts.ArgoCD.Availability = now
-	} else {
-		facts.Flux.Availability = now
+		flux.Objects = append(flux.Objects, *o)
 	}
 	return facts
 }

@@ -95,7 +95,7 @@ spec:
   syncWindows:
   - {kind: deny, schedule: "0 2 * * *", duration: 1h, timeZone: Europe/Berlin, applications: [a], namespaces: [b], clusters: [c], andOperator: true, manualSync: true, syncOverrun: true}
 `, &gitops.Project{
-			Name: "p", Labels: map[string]string{"env": "prod"}, SourceNamespaces: []string{"team-*"},
+			Namespace: "argocd", Name: "p", Labels: map[string]string{"env": "prod"}, SourceNamespaces: []string{"team-*"},
 			Windows: []gitops.SyncWindow{{
 				Kind: "deny", Schedule: "0 2 * * *", Duration: "1h", TimeZone: "Europe/Berlin",
 				Applications: []string{"a"}, Namespaces: []string{"b"}, Clusters: []string{"c"}, AndOperator: true, ManualSync: true,
@@ -109,7 +109,7 @@ data:
   globalProjects: |
     - {labelSelector: {matchLabels: {env: prod}}, projectName: freeze}
     - {labelSelector: {matchExpressions: [{key: env, operator: Exists}]}, projectName: other}
-`, &gitops.Plane{InstallationID: "one", LabelTracking: true, Globals: []gitops.GlobalProject{
+`, &gitops.Plane{Namespace: "argocd", InstallationID: "one", LabelTracking: true, Globals: []gitops.GlobalProject{
 			{Selector: selector("env=prod"), Project: "freeze"}, {Selector: selector("env"), Project: "other"},
 		}}},
 		"settings without any of these":              {settingsKind, "metadata: {name: argocd-cm}\n", &gitops.Plane{}},

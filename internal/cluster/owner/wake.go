@@ -12,30 +12,24 @@ import (
 func (r *Reader) changed(ctx context.Context, before, after any) {
 	var ids []gitops.ID
 	for _, object := range []any{before, after} {
-		e, exists := object.(*entry)
-		if !exists {
-			continue
-		}
-		switch o := e.facts.(type) {
+		ids = append(ids, listedBy(object)...)
+		switch o := object.(type) {
 		case *gitops.Project:
-			ids = append(ids, r.watches.usersOf(e.Namespace, o)...)
+			ids = append(ids, r.watches.usersOf(o.Namespace, o)...)
 		case *gitops.Plane:
-			ids = append(ids, r.watches.usersOf(e.Namespace, nil)...)
+			ids = append(ids, r.watches.usersOf(o.Namespace, nil)...)
 		case *gitops.FluxObject:
 			if !o.HasInventory && o.Kind == gitops.HelmRelease {
 				r.ChangedUnlisted(ctx)
 			}
-			ids = append(ids, o.Inventory...)
-		default:
-			ids = append(ids, listedBy(e)...)
 		}
 	}
 	var keys []workload.Key
-	distinct := map[gitops.ID]bool{}
+	seen := map[gitops.ID]bool{}
 	for _, id := range ids {
-		if !distinct[id] {
-			distinct[id] = true
-			keys = append(keys, workload.Key{Namespace: id.Namespace, Kind: id.Kind, Name: id.Name})
+		if !seen[id] {
+			seen[id] = true
+			keys = append(keys, workload.Key(id))
 		}
 	}
 	if len(keys) > 0 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/optional"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/gitops"
 )
 
@@ -24,7 +25,7 @@ type watches map[string]*optional.Watch
 func (r *Reader) watch(k *kind) *optional.Watch {
 	watched := optional.Kind{
 		Resource: k.resource, Namespaces: r.namespaces(), Indexes: indexes, Essential: true,
-		Reduce: func(object *unstructured.Unstructured) any { return k.entry(r.options, object) },
+		Reduce: func(object *unstructured.Unstructured) any { return k.parse(r.options, object) },
 		Wanted: func(ctx context.Context) (bool, error) {
 			providers, err := r.Wanted(ctx)
 			return slices.Contains(kindsOf(providers), k) && r.watches.needs(k), err
@@ -82,26 +83,9 @@ func (s watches) availability(provider v1alpha1.GitOpsProvider) gitops.Availabil
 	return gitops.Availability{Presence: presence}
 }
 
-// indexed returns the cached objects of a kind by an index.
-func (s watches) indexed(kind, index, value string) []*entry {
-	var entries []*entry
-	for _, found := range s[kind].ByIndex(index, value) {
-		entries = append(entries, found.(*entry))
-	}
-	return entries
-}
-
-// named returns the cached object of a kind by its name, in a list of at most one.
-func (s watches) named(kind, namespace, name string) []*entry {
-	if found, ok := s[kind].Get(namespace, name).(*entry); ok {
-		return []*entry{found}
-	}
-	return nil
-}
-
 // Indexes of the caches.
 const (
-	// workloadIndex finds objects by the workloads they list; idKey makes its values.
+	// workloadIndex finds objects by the workloads they list.
 	workloadIndex = "workload"
 	// nameIndex finds Applications by their name, in any namespace.
 	nameIndex = "name"
@@ -109,38 +93,41 @@ const (
 	planeIndex = "plane"
 )
 
-// idKey is the value of a workload in the workloadIndex.
-func idKey(id gitops.ID) string { return id.Namespace + "/" + string(id.Kind) + "/" + id.Name }
-
 var indexes = map[string]func(any) []string{
-	workloadIndex: func(e any) []string {
-		var keys []string
-		for _, id := range listedBy(e.(*entry)) {
-			keys = append(keys, idKey(id))
+	workloadIndex: func(object any) (keys []string) {
+		for _, id := range listedBy(object) {
+			keys = append(keys, workload.Key(id).String())
 		}
 		return keys
 	},
-	nameIndex: func(e any) []string { return []string{e.(*entry).Name} },
-	planeIndex: func(e any) []string {
-		if a, ok := e.(*entry).facts.(*gitops.Application); ok {
-			return []string{a.ControllerNamespace}
+	nameIndex:  ofApplications(func(a *gitops.Application) string { return a.Name }),
+	planeIndex: ofApplications(func(a *gitops.Application) string { return a.ControllerNamespace }),
+}
+
+// ofApplications makes an index that lists only Applications.
+func ofApplications(value func(*gitops.Application) string) func(any) []string {
+	return func(object any) []string {
+		if a, ok := object.(*gitops.Application); ok {
+			return []string{value(a)}
 		}
 		return nil
-	},
+	}
+}
+
+// listing returns the cached objects of a kind that list a workload.
+func (s watches) listing(kind string, w *gitops.Workload) []any {
+	return s[kind].ByIndex(workloadIndex, workload.Key(w.ID()).String())
 }
 
 // listedBy returns the workloads that an object lists as its own.
-func listedBy(e *entry) []gitops.ID {
-	switch o := e.facts.(type) {
+func listedBy(object any) (ids []gitops.ID) {
+	switch o := object.(type) {
 	case *gitops.Application:
-		ids := make([]gitops.ID, len(o.Workloads))
-		for i := range o.Workloads {
-			ids[i] = o.Workloads[i].ID
+		for _, listed := range o.Workloads {
+			ids = append(ids, listed.ID)
 		}
-		return ids
 	case *gitops.FluxObject:
-		return o.Inventory
-	default:
-		return nil
+		ids = o.Inventory
 	}
+	return ids
 }

@@ -60,7 +60,7 @@ func Judge(class deps.Reference, w Workload, report Report) Finding {
 	awaited := stored.Changes(request.Causes)[class.Source]
 	for i := range w.Pods {
 		m, mounts := mountOf(&w.Pods[i], class.Source, statuses[w.Pods[i].UID])
-		if !mounts || !m.LeavesBy.IsZero() { // A Pod that shuts down is judged by its age, since it may never rotate.
+		if !mounts || m.Terminating() { // A Pod that shuts down is judged by its age, since it may never rotate.
 			continue
 		}
 		if m.status != nil {

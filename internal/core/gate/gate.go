@@ -91,23 +91,14 @@ type Block struct {
 // Name of a link of the chain.
 type Name string
 
-// The links, in their order.
+// The links that callers look for by name.
 const (
-	LinkSuspend     Name = "suspend"
-	LinkDryRun      Name = "dry run"
-	LinkSchedule    Name = "schedule"
-	LinkMissing     Name = "missing sources"
-	LinkOwner       Name = "GitOps owner"
-	LinkSyncWindows Name = "sync windows"
-	LinkSync        Name = "sync state"
-	LinkHelm        Name = "Helm release"
-	LinkArgoRelease Name = "Argo release"
-	LinkQuiet       Name = "quiet period"
-	LinkMinInterval Name = "minimum interval"
-	LinkEviction    Name = "eviction"
-	LinkBudget      Name = "disruption budget"
-	LinkCanary      Name = "canary"
-	LinkConcurrency Name = "concurrency"
+	LinkSuspend  Name = "suspend"
+	LinkDryRun   Name = "dry run"
+	LinkSchedule Name = "schedule"
+	LinkMissing  Name = "missing sources"
+	LinkHelm     Name = "Helm release"
+	LinkCanary   Name = "canary"
 )
 
 // check is one link of the chain: it returns nil to allow.
@@ -130,17 +121,17 @@ var chain = []struct {
 	{LinkDryRun, dryRun, whyDryRunAllows, binding},
 	{LinkSchedule, windows, whyScheduleAllows, passable},
 	{LinkMissing, missingSource, whySourcesAllow, binding},
-	{LinkOwner, owner, whyOwnerAllows, passable},
-	{LinkSyncWindows, syncWindows, whyOwnerAllows, passable},
-	{LinkSync, inSync, whyOwnerAllows, passable},
+	{"GitOps owner", owner, whyOwnerAllows, passable},
+	{"sync windows", syncWindows, whyOwnerAllows, passable},
+	{"sync state", inSync, whyOwnerAllows, passable},
 	{LinkHelm, release, whyReleaseAllows, passable},
-	{LinkArgoRelease, argoRelease, whyArgoReleaseAllows, passable},
-	{LinkQuiet, quiet, whyQuiet, binding},
-	{LinkMinInterval, minInterval, whyIntervalAllows, binding},
-	{LinkEviction, eviction, whyEvictionAllows, binding},
-	{LinkBudget, budget, whyBudgetsAllow, passable},
+	{"Argo release", argoRelease, whyArgoReleaseAllows, passable},
+	{"quiet period", quiet, whyQuiet, binding},
+	{"minimum interval", minInterval, whyIntervalAllows, binding},
+	{"eviction", eviction, whyEvictionAllows, binding},
+	{"disruption budget", budget, whyBudgetsAllow, passable},
 	{LinkCanary, canaries, whyCanariesAllow, passable},
-	{LinkConcurrency, concurrency, whyLimitsAllow, binding},
+	{"concurrency", concurrency, whyLimitsAllow, binding},
 }
 
 // Link is the answer of one link of the chain.

@@ -89,11 +89,8 @@ func whyOwnerAllows(input Input) string {
 
 // OwnerOf returns the owner for the status of a request. It is nil if no policy names a provider or the owner is unknown.
 func OwnerOf(scope policy.Scope, facts *gitops.Facts) *v1alpha1.Owner {
-	for _, p := range scope.Policies {
-		if p.Provider == v1alpha1.ProviderNone {
-			continue
-		}
-		if known, hold := facts.Owner(p.Provider); hold == nil {
+	for _, provider := range scope.Providers() {
+		if known, hold := facts.Owner(provider); hold == nil {
 			return known.Status()
 		}
 	}

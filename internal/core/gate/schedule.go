@@ -2,10 +2,12 @@ package gate
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/schedule"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
@@ -13,24 +15,21 @@ import (
 // outsideSchedule blocks a workload until the windows of all its policies are open.
 func outsideSchedule(input Input) *Block {
 	var schedules []schedule.Schedule
-	var closed []string
-	for _, policy := range input.Scope.Policies {
-		if policy.Schedule.Invalid() {
+	for _, p := range input.Scope.Policies {
+		if p.Schedule.Invalid() {
 			return &Block{
 				Wait:    stored.ScheduleInvalid,
-				Message: fmt.Sprintf("the schedule of policy %s cannot be read, which the policy's status explains", policy.Name),
+				Message: fmt.Sprintf("the schedule of policy %s cannot be read, which the policy's status explains", p.Name),
 			}
 		}
-		schedules = append(schedules, policy.Schedule)
-		if !policy.Schedule.Open(input.Now) {
-			closed = append(closed, policy.Name)
-		}
+		schedules = append(schedules, p.Schedule)
 	}
-	if len(closed) == 0 {
+	closed := input.Scope.Where(func(p policy.Policy) bool { return !p.Schedule.Open(input.Now) })
+	if len(closed.Policies) == 0 {
 		return nil
 	}
 	block := &Block{Wait: stored.OutsideSchedule}
-	names := strings.Join(closed, ", ")
+	names := strings.Join(closed.Names(), ", ")
 	opening := schedule.NextCommonOpening(schedules, input.Now)
 	switch {
 	case opening.Never:
@@ -43,7 +42,8 @@ func outsideSchedule(input Input) *Block {
 		block.OpensAt = opening.At.Format(time.RFC3339)
 		block.RecheckAt = opening.At
 		which := ", which opens"
-		if len(schedules) > 1 && opensBefore(input, opening.At) {
+		opensEarlier := func(p policy.Policy) bool { return p.Schedule.NextOpening(input.Now).At.Before(opening.At) }
+		if len(schedules) > 1 && slices.ContainsFunc(closed.Policies, opensEarlier) {
 			which = "; all schedules that hold for the workload are open"
 		}
 		block.Message = fmt.Sprintf("outside the schedule of policy %s%s at %s", names, which, block.OpensAt)
@@ -51,36 +51,19 @@ func outsideSchedule(input Input) *Block {
 		block.RecheckAt = opening.At
 		block.Message = fmt.Sprintf("outside the schedule of policy %s: KICK has found no opening yet and keeps searching", names)
 	}
-	block.Message += freezes(input)
+	for _, p := range closed.Policies {
+		if freeze := p.Schedule.Freeze(input.Now); freeze != "" {
+			block.Message += fmt.Sprintf("; %s is %s", p.Name, freeze)
+		}
+	}
 	return block
-}
-
-// freezes names the policies in which a Deny window with dates is active.
-func freezes(input Input) string {
-	var text strings.Builder
-	for _, policy := range input.Scope.Policies {
-		if freeze := policy.Schedule.Freeze(input.Now); freeze != "" {
-			fmt.Fprintf(&text, "; %s is %s", policy.Name, freeze)
-		}
-	}
-	return text.String()
-}
-
-// opensBefore reports whether one of the closed schedules opens before all schedules are open together.
-func opensBefore(input Input, all time.Time) bool {
-	for _, policy := range input.Scope.Policies {
-		if !policy.Schedule.Open(input.Now) && policy.Schedule.NextOpening(input.Now).At.Before(all) {
-			return true
-		}
-	}
-	return false
 }
 
 // whyNeverOpen names the schedule that never opens, or the schedules that are never open together.
 func whyNeverOpen(input Input) string {
-	for _, policy := range input.Scope.Policies {
-		if len(input.Scope.Policies) == 1 || policy.Schedule.NextOpening(input.Now).Never { // A lone schedule was just searched.
-			return fmt.Sprintf("the schedule of policy %s does not open", policy.Name)
+	for _, p := range input.Scope.Policies {
+		if len(input.Scope.Policies) == 1 || p.Schedule.NextOpening(input.Now).Never { // A lone schedule was just searched.
+			return fmt.Sprintf("the schedule of policy %s does not open", p.Name)
 		}
 	}
 	return fmt.Sprintf("the schedules of policies %s are not open at the same time", strings.Join(input.Scope.Names(), ", "))

@@ -43,6 +43,7 @@ type ArgoCD struct {
 
 // Plane is one Argo CD control plane.
 type Plane struct {
+	Namespace string
 	// InstallationID that its objects have to carry, empty if none is configured.
 	InstallationID string
 	// LabelTracking is true if Argo CD tracks objects by label alone and ignores the annotations.
@@ -63,8 +64,8 @@ type GlobalProject struct {
 
 // Project is an AppProject.
 type Project struct {
-	Name   string
-	Labels map[string]string
+	Namespace, Name string
+	Labels          map[string]string
 	// SourceNamespaces are the globs of the namespaces, beside the control plane's own, whose Applications may use it.
 	SourceNamespaces []string
 	Windows          []SyncWindow

@@ -22,8 +22,8 @@ type Workload struct {
 
 // ID names a workload in the inventory of an owner.
 type ID struct {
-	Kind      v1alpha1.WorkloadKind
 	Namespace string
+	Kind      v1alpha1.WorkloadKind
 	Name      string
 }
 

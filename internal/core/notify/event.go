@@ -48,19 +48,14 @@ type Workload struct {
 
 // End returns the event for a request that has succeeded or failed, and nil for any other request.
 func End(request *v1alpha1.KickRequest) *Event {
-	var kind v1alpha1.NotificationEvent
-	switch request.Status.Phase {
-	case v1alpha1.PhaseSucceeded:
-		kind = v1alpha1.NotifySucceeded
-	case v1alpha1.PhaseFailed:
-		kind = v1alpha1.NotifyFailed
+	switch phase, at := request.Status.Phase, request.Status.CompletedAt; {
+	case at != nil && phase == v1alpha1.PhaseSucceeded:
+		return newEvent(request, v1alpha1.NotifySucceeded, *at)
+	case at != nil && phase == v1alpha1.PhaseFailed:
+		return newEvent(request, v1alpha1.NotifyFailed, *at)
 	default:
 		return nil
 	}
-	if request.Status.CompletedAt == nil {
-		return nil
-	}
-	return newEvent(request, kind, *request.Status.CompletedAt)
 }
 
 // Waiting returns the event for a request that has been open for the threshold. Before then it returns the time at which the

@@ -30,12 +30,12 @@ type cloudEvent struct {
 	Data            Event  `json:"data"`
 }
 
-// cloudEventTypes are the types of CloudEvents.
-var cloudEventTypes = map[v1alpha1.NotificationEvent]string{
-	v1alpha1.NotifyWaitingTooLong: "dev.kick.request.waiting",
-	v1alpha1.NotifySucceeded:      "dev.kick.request.succeeded",
-	v1alpha1.NotifyFailed:         "dev.kick.request.failed",
-	typeTest:                      "dev.kick.notification.test",
+// eventTypes gives each event its type as a CloudEvent, and its words in a sentence.
+var eventTypes = map[v1alpha1.NotificationEvent]struct{ cloudEvent, words string }{
+	v1alpha1.NotifyWaitingTooLong: {"dev.kick.request.waiting", "waits to be restarted"},
+	v1alpha1.NotifySucceeded:      {"dev.kick.request.succeeded", "was restarted"},
+	v1alpha1.NotifyFailed:         {"dev.kick.request.failed", "failed to restart"},
+	typeTest:                      {cloudEvent: "dev.kick.notification.test"},
 }
 
 // Compose writes an event in a format.
@@ -50,7 +50,7 @@ func Compose(event Event, format v1alpha1.NotificationFormat) (Message, error) {
 			SpecVersion:     "1.0",
 			ID:              event.ID,
 			Source:          fmt.Sprintf("/apis/%s/namespaces/%s/%s", v1alpha1.GroupVersion, event.Namespace, object),
-			Type:            cloudEventTypes[event.Type],
+			Type:            eventTypes[event.Type].cloudEvent,
 			Subject:         subject,
 			Time:            event.Time.UTC().Format(time.RFC3339Nano),
 			DataContentType: "application/json",
@@ -87,12 +87,7 @@ func sentence(event Event) string {
 	if event.Type == typeTest {
 		return event.Message
 	}
-	what := map[v1alpha1.NotificationEvent]string{
-		v1alpha1.NotifyWaitingTooLong: "waits to be restarted",
-		v1alpha1.NotifySucceeded:      "was restarted",
-		v1alpha1.NotifyFailed:         "failed to restart",
-	}[event.Type]
-	text := fmt.Sprintf("%s %s in %s %s", event.Workload.Kind, event.Workload.Name, event.Namespace, what)
+	text := fmt.Sprintf("%s %s in %s %s", event.Workload.Kind, event.Workload.Name, event.Namespace, eventTypes[event.Type].words)
 	if event.Type != v1alpha1.NotifySucceeded {
 		text += fmt.Sprintf(" (%s): %s", event.Reason, event.Message)
 	}

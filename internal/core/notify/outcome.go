@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
-	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 // Answer classifies the result of a delivery attempt.
@@ -93,9 +92,6 @@ const (
 
 // Pause returns the back-off after a number of consecutive failures.
 func Pause(failures int) time.Duration {
-	backoff := wait.Backoff{Duration: pace, Factor: 2, Steps: failures - 1, Cap: longestPause}
-	for backoff.Steps > 0 {
-		backoff.Step()
-	}
-	return backoff.Duration
+	const mostDoublings = 16 // Far beyond longestPause, and far from an overflow.
+	return min(pace<<min(max(failures-1, 0), mostDoublings), longestPause)
 }

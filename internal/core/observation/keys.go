@@ -93,20 +93,9 @@ func (k Keys) begin(seen int, changedAt time.Time) []KeyRecord {
 	return next
 }
 
-// without returns the records of the keys that are missing from seen. Newly removed keys are dated changedAt.
-func (k Keys) without(seen map[string][]byte, left, changedAt time.Time) []KeyRecord {
-	gone := k.removed(seen)
-	for i := range gone {
-		if gone[i].Digest != nil {
-			gone[i] = gone[i].replaced(nil, left, changedAt)
-		}
-	}
-	return gone
-}
-
-// removed lists up to maxRemoved keys that are missing from seen, the most recently removed first.
-func (k Keys) removed(seen map[string][]byte) []KeyRecord {
-	var gone []KeyRecord
+// without returns the records of up to maxRemoved keys that are missing from seen, the most recently removed first. Newly removed keys
+// get the timestamp changedAt.
+func (k Keys) without(seen map[string][]byte, left, changedAt time.Time) (gone []KeyRecord) {
 	for _, known := range k {
 		if _, present := seen[known.Name]; !present {
 			gone = append(gone, known)
@@ -115,7 +104,13 @@ func (k Keys) removed(seen map[string][]byte) []KeyRecord {
 	slices.SortFunc(gone, func(a, b KeyRecord) int {
 		return cmp.Or(min(len(b.Digest), 1)-min(len(a.Digest), 1), b.ChangedAt.Compare(a.ChangedAt), cmp.Compare(a.Name, b.Name))
 	})
-	return gone[:min(len(gone), maxRemoved)]
+	gone = gone[:min(len(gone), maxRemoved)]
+	for i := range gone {
+		if gone[i].Digest != nil {
+			gone[i] = gone[i].replaced(nil, left, changedAt)
+		}
+	}
+	return gone
 }
 
 // lost reports whether a key has been removed since the record was made.

@@ -83,11 +83,9 @@ func (e Evidence) why(pod *corev1.Pod) string {
 	case scheduled.Status == corev1.ConditionFalse:
 		return "waits for a node: " + cmp.Or(scheduled.Message, scheduled.Reason)
 	}
-	for _, statuses := range [][]corev1.ContainerStatus{pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses} {
-		for i := range statuses {
-			if trouble := troubleOf(&statuses[i]); trouble != "" {
-				return fmt.Sprintf("is not ready: container %s %s", statuses[i].Name, trouble)
-			}
+	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if trouble := troubleOf(&status); trouble != "" {
+			return fmt.Sprintf("is not ready: container %s %s", status.Name, trouble)
 		}
 	}
 	return e.whyQuiet(pod)

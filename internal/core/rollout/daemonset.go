@@ -9,9 +9,6 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// onePod is the default of maxUnavailable.
-var onePod = intstr.FromInt32(1)
-
 // OfDaemonSet returns the state of a DaemonSet's rollout. One that matches no node is complete.
 func OfDaemonSet(set *appsv1.DaemonSet) State {
 	state := State{
@@ -21,7 +18,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	status := &set.Status
 	desired := status.DesiredNumberScheduled
 	rolling := ptr.Deref(set.Spec.UpdateStrategy.RollingUpdate, appsv1.RollingUpdateDaemonSet{})
-	state.Keeps = max(0, desired-scaled(rolling.MaxUnavailable, onePod, desired, true))
+	state.Keeps = max(0, desired-scaled(rolling.MaxUnavailable, intstr.FromInt32(1), desired, true))
 	if state.OnDelete {
 		state.Keeps = desired
 	}
