@@ -2,11 +2,13 @@ package connection
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
+	watchtools "k8s.io/client-go/tools/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -66,33 +68,20 @@ func (c *Cluster) Follow(ctx context.Context, everywhere bool, version string, h
 		if err != nil {
 			return fmt.Errorf("watch the requests: %w", err)
 		}
-		done, err := pump(ctx, changes, &version, handle)
-		if done || err != nil || ctx.Err() != nil {
-			return err
-		}
-	}
-}
-
-// pump forwards the events of one watch. The API server closes every watch after a while.
-func pump(ctx context.Context, changes watch.Interface, version *string, handle Handler) (bool, error) {
-	defer changes.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return true, nil
-		case event, more := <-changes.ResultChan():
-			if !more {
-				return false, nil
-			}
+		_, err = watchtools.UntilWithoutRetry(ctx, changes, func(event watch.Event) (bool, error) {
 			changed, ok := event.Object.(*v1alpha1.KickRequest)
 			if !ok {
-				*version = "" // The version has probably expired, so start over.
-				return false, nil
+				version = "" // The version has probably expired, so start over.
+				return false, watchtools.ErrWatchClosed
 			}
-			*version = changed.ResourceVersion
-			if done, err := handle(event.Type, changed); done || err != nil {
-				return done, err
-			}
+			version = changed.ResourceVersion
+			return handle(event.Type, changed)
+		})
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case !errors.Is(err, watchtools.ErrWatchClosed): // The API server closes every watch after a while.
+			return err
 		}
 	}
 }

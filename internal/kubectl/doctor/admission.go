@@ -61,18 +61,13 @@ func checkWebhooks(ctx context.Context, e *examination) {
 			"they are switched off: nothing is checked when policies and requests are written, and nothing is guarded")
 		return
 	}
-	registered, err := registrations(ctx, e)
-	if err != nil {
-		e.failed(err, "the registration of the webhooks")
-	} else {
-		missing := 0
+	if registered, err := registrations(ctx, e); !e.failed(err, "the registration of the webhooks") {
 		for _, name := range slices.Sorted(maps.Keys(webhookNames)) {
 			if registered[name] == nil {
-				missing++
 				e.found(Problem, webhookRemedy, "%s is not registered with the API server, so %s", name, webhookNames[name])
 			}
 		}
-		if missing == 0 {
+		if len(registered) == len(webhookNames) {
 			e.ok("all %d are registered", len(webhookNames))
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/core/selfsigned"
@@ -30,9 +31,7 @@ func checkCertificate(ctx context.Context, e *examination) {
 		return
 	}
 	registered, err := registrations(ctx, e)
-	if err != nil {
-		e.failed(err, "the CA that the API server trusts")
-	} else {
+	if !e.failed(err, "the CA that the API server trusts") {
 		checkTrust(e, registered)
 	}
 	if e.manager.Argument(selfSignedFlag) != "" {
@@ -52,7 +51,7 @@ const certManager = "cert-manager"
 
 // holds reports whether a webhook blocks writes in a namespace while it is unreachable.
 func holds(webhook *admissionregistrationv1.ValidatingWebhook, namespace string) bool {
-	if webhook == nil || webhook.FailurePolicy == nil || *webhook.FailurePolicy != admissionregistrationv1.Fail {
+	if webhook == nil || ptr.Deref(webhook.FailurePolicy, "") != admissionregistrationv1.Fail {
 		return false
 	}
 	selector, err := metav1.LabelSelectorAsSelector(webhook.NamespaceSelector)
@@ -99,22 +98,17 @@ func checkExpiry(e *examination, what string, end time.Time) {
 // checkRenewal checks that a manager that makes its own certificate may renew it.
 func checkRenewal(ctx context.Context, e *examination) {
 	secret, configuration := e.manager.Argument(selfSignedFlag), e.manager.Argument("webhook-configuration")
-	for _, r := range []right{
-		{verb: "update", resource: "secrets", name: secret, own: true},
-		{verb: "update", group: admissionregistrationv1.GroupName, resource: "mutatingwebhookconfigurations", name: configuration},
-		{verb: "update", group: admissionregistrationv1.GroupName, resource: "validatingwebhookconfigurations", name: configuration},
+	for _, p := range []permission{
+		{Verb: "update", Resource: "secrets", Name: secret, Namespace: e.Namespace},
+		{Verb: "update", Group: admissionregistrationv1.GroupName, Resource: "mutatingwebhookconfigurations", Name: configuration},
+		{Verb: "update", Group: admissionregistrationv1.GroupName, Resource: "validatingwebhookconfigurations", Name: configuration},
 	} {
-		namespace := metav1.NamespaceAll
-		if r.own {
-			namespace = e.Namespace
-		}
-		switch allowed, err := e.may(ctx, namespace, r); {
-		case err != nil:
-			e.failed(err, "whether KICK may renew its certificate")
+		switch allowed, err := e.may(ctx, p); {
+		case e.failed(err, "whether KICK may renew its certificate"):
 			return
 		case !allowed:
 			e.found(Problem, "install KICK again with the same settings, which brings the roles back",
-				"KICK cannot renew its certificate: it may not %s %s", r, r.name)
+				"KICK cannot renew its certificate: it may not %s %s", p, p.Name)
 			return
 		}
 	}
@@ -140,8 +134,7 @@ func checkCertManager(ctx context.Context, e *examination) bool {
 	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
 		e.ok("cert-manager is not installed, so the certificate is one of your own; check its expiry in its Secret")
 		return false
-	case err != nil:
-		e.failed(err, "the Certificates of cert-manager")
+	case e.failed(err, "the Certificates of cert-manager"):
 		return false
 	}
 	for i := range list.Items {

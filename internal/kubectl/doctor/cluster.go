@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -47,66 +48,44 @@ func checkServer(_ context.Context, e *examination) {
 const crdRemedy = "install the CRDs: helm upgrade --install kick charts/kick, with the namespace and version of the installation"
 
 func checkCRDs(ctx context.Context, e *examination) {
-	served := map[string]bool{}
-	list, err := e.Discovery.ServerResourcesForGroupVersion(v1alpha1.GroupVersion.String())
-	switch {
-	case apierrors.IsNotFound(err):
-	case err != nil:
-		e.failed(err, "the kinds that the API server serves")
-		return
-	default:
-		for i := range list.APIResources {
-			served[list.APIResources[i].Name] = true
+	for _, wanted := range shape.CRDs() {
+		switch served, err := e.serves(v1alpha1.GroupVersion.WithResource(wanted.Spec.Names.Plural)); {
+		case e.failed(err, "the kinds that the API server serves"):
+			return
+		case served:
+			checkCRD(ctx, e, &wanted)
+		default:
+			e.found(Problem, crdRemedy, "the API server does not serve %s", wanted.Name)
 		}
-	}
-	wanted, err := shape.CRDs()
-	if err != nil {
-		e.failed(err, "the CRDs of this version")
-		return
-	}
-	for i := range wanted {
-		name := wanted[i].Spec.Names.Plural
-		if !served[name] {
-			e.found(Problem, crdRemedy, "the API server does not serve %s.%s", name, v1alpha1.GroupVersion.Group)
-			continue
-		}
-		checkCRD(ctx, e, &wanted[i])
 	}
 }
 
 // checkCRD compares an installed CRD with the plugin's copy.
 func checkCRD(ctx context.Context, e *examination, wanted *apiextensionsv1.CustomResourceDefinition) {
-	installed := &unstructured.Unstructured{}
-	installed.SetGroupVersionKind(apiextensionsv1.SchemeGroupVersion.WithKind("CustomResourceDefinition"))
-	err := e.Client.Get(ctx, types.NamespacedName{Name: wanted.Name}, installed)
-	if apierrors.IsForbidden(err) {
-		e.ok("%s are served; you may not read their schema", wanted.Spec.Names.Plural)
-		return
+	read, installed := &unstructured.Unstructured{}, &apiextensionsv1.CustomResourceDefinition{}
+	read.SetGroupVersionKind(wanted.GroupVersionKind())
+	err := e.Client.Get(ctx, types.NamespacedName{Name: wanted.Name}, read)
+	if err == nil {
+		err = runtime.DefaultUnstructuredConverter.FromUnstructured(read.Object, installed)
 	}
-	if err != nil {
-		e.failed(err, "the CRD "+wanted.Name)
-		return
+	same := func(v apiextensionsv1.CustomResourceDefinitionVersion) bool {
+		return v.Name == wanted.Spec.Versions[0].Name && equality.Semantic.DeepEqual(v.Schema, wanted.Spec.Versions[0].Schema)
 	}
-	crd := &apiextensionsv1.CustomResourceDefinition{}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(installed.Object, crd); err != nil {
-		e.failed(err, "the CRD "+wanted.Name)
-		return
+	switch plural := wanted.Spec.Names.Plural; {
+	case apierrors.IsForbidden(err):
+		e.ok("%s are served; you may not read their schema", plural)
+	case e.failed(err, "the CRD "+wanted.Name):
+	case slices.ContainsFunc(installed.Spec.Versions, same):
+		e.ok("%s are served, with the schema of this plugin", plural)
+	default:
+		e.found(Warning, "run the plugin of the version that is installed, or upgrade: helm upgrade brings the CRDs along",
+			"%s have another schema than this plugin (%s) knows", plural, e.Version)
 	}
-	for i := range crd.Spec.Versions {
-		if crd.Spec.Versions[i].Name == wanted.Spec.Versions[0].Name &&
-			equality.Semantic.DeepEqual(crd.Spec.Versions[i].Schema, wanted.Spec.Versions[0].Schema) {
-			e.ok("%s are served, with the schema of this plugin", wanted.Spec.Names.Plural)
-			return
-		}
-	}
-	e.found(Warning, "run the plugin of the version that is installed, or upgrade: helm upgrade brings the CRDs along",
-		"%s have another schema than this plugin (%s) knows", wanted.Spec.Names.Plural, e.Version)
 }
 
 func checkManager(ctx context.Context, e *examination) {
 	manager, err := installation.Find(ctx, e.Client, e.Namespace)
-	if err != nil {
-		e.failed(err, "the Deployment of KICK in namespace "+e.Namespace)
+	if e.failed(err, "the Deployment of KICK in namespace "+e.Namespace) {
 		return
 	}
 	if manager == nil {
@@ -153,43 +132,32 @@ func checkLeader(ctx context.Context, e *examination) {
 	lease := &coordinationv1.Lease{}
 	err := e.Client.Get(ctx, types.NamespacedName{Namespace: e.Namespace, Name: "kick"}, lease)
 	remedy := fmt.Sprintf("look at the logs of KICK: kubectl -n %s logs -l %s", e.Namespace, e.pods())
-	switch {
+	holder, _, _ := strings.Cut(ptr.Deref(lease.Spec.HolderIdentity, ""), "_")
+	renewed := ptr.Deref(lease.Spec.RenewTime, metav1.MicroTime{})
+	switch age := e.Now().Sub(renewed.Time); {
 	case apierrors.IsNotFound(err):
 		e.found(Problem, remedy, "no replica has ever led: there is no Lease %s/kick", e.Namespace)
-	case err != nil:
-		e.failed(err, "the Lease kick")
-	case handedOver(&lease.Spec, e.Now()):
+	case e.failed(err, "the Lease kick"):
+	case holder == "" && age <= leaseDuration: // The other replicas may not have noticed yet that the Lease is free.
 		e.found(Warning, "run kubectl kick doctor again in a few seconds", "the leader has just stepped down, as it does in an upgrade")
-	case lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "" || lease.Spec.RenewTime == nil:
+	case holder == "" || renewed.IsZero():
 		e.found(Problem, remedy, "no replica leads, so nothing is restarted")
+	case age > leaseDuration:
+		e.found(Problem, remedy, "no replica leads, so nothing is restarted: %s did until %s ago", holder, age.Round(time.Second))
 	default:
-		holder, _, _ := strings.Cut(*lease.Spec.HolderIdentity, "_")
-		if age := e.Now().Sub(lease.Spec.RenewTime.Time); age > leaseDuration {
-			e.found(Problem, remedy, "no replica leads, so nothing is restarted: %s did until %s ago", holder, age.Round(time.Second))
-			return
-		}
 		e.ok("%s leads", holder)
 	}
 }
 
-// handedOver reports whether the leader released the Lease so recently that no other replica may have noticed yet.
-func handedOver(lease *coordinationv1.LeaseSpec, now time.Time) bool {
-	released := lease.HolderIdentity == nil || *lease.HolderIdentity == ""
-	return released && lease.RenewTime != nil && now.Sub(lease.RenewTime.Time) <= leaseDuration
-}
-
 func checkLedger(ctx context.Context, e *examination) {
 	snapshot, err := ledger.Read(ctx, e.Client, e.Namespace, "")
-	if err != nil {
-		e.failed(err, "the ledger")
-	} else {
+	if !e.failed(err, "the ledger") {
 		e.ok("sources on record: %d, in ledgers: %d; changes being delivered: %d", snapshot.Size(), snapshot.Ledgers(), snapshot.Pending())
 	}
 	key := source.Key{Namespace: e.Namespace, Source: deps.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
 	metadata, err := (&source.Reader{Cache: e.Client}).Metadata(ctx, key)
 	switch {
-	case err != nil:
-		e.failed(err, "the key of the fingerprints")
+	case e.failed(err, "the key of the fingerprints"):
 	case metadata == nil && e.manager != nil:
 		e.found(Warning, "nothing, as long as KICK runs: it stores the key again; if it does not, see the logs",
 			"the Secret %s/%s is not there", e.Namespace, ledger.KeySecret)
@@ -198,9 +166,18 @@ func checkLedger(ctx context.Context, e *examination) {
 	}
 }
 
+// gitOpsKinds are the resources by which the doctor recognizes a GitOps tool.
+var gitOpsKinds = map[v1alpha1.GitOpsProvider][]schema.GroupVersionResource{
+	v1alpha1.ProviderArgoCD: {{Group: "argoproj.io", Version: "v1alpha1", Resource: "applications"}},
+	v1alpha1.ProviderFlux: {
+		{Group: "kustomize.toolkit.fluxcd.io", Version: "v1", Resource: "kustomizations"},
+		{Group: "helm.toolkit.fluxcd.io", Version: "v2", Resource: "helmreleases"},
+	},
+}
+
 func checkGitOps(ctx context.Context, e *examination) {
-	stored, listed := storedPolicies(ctx, e)
-	if !listed {
+	stored, err := e.policies(ctx)
+	if e.failed(err, "the policies of all namespaces") {
 		return
 	}
 	asked := map[v1alpha1.GitOpsProvider][]string{}
@@ -213,31 +190,21 @@ func checkGitOps(ctx context.Context, e *examination) {
 		e.ok("no policy asks a GitOps tool")
 		return
 	}
-	tools := []struct {
-		provider v1alpha1.GitOpsProvider
-		kinds    []schema.GroupVersionResource
-	}{
-		{v1alpha1.ProviderArgoCD, []schema.GroupVersionResource{{Group: "argoproj.io", Version: "v1alpha1", Resource: "applications"}}},
-		{v1alpha1.ProviderFlux, []schema.GroupVersionResource{
-			{Group: "kustomize.toolkit.fluxcd.io", Version: "v1", Resource: "kustomizations"},
-			{Group: "helm.toolkit.fluxcd.io", Version: "v2", Resource: "helmreleases"},
-		}},
-	}
 	there := 0
-	for _, tool := range tools {
-		served := slices.ContainsFunc(tool.kinds, func(kind schema.GroupVersionResource) bool {
+	for _, provider := range slices.Sorted(maps.Keys(gitOpsKinds)) {
+		served := slices.ContainsFunc(gitOpsKinds[provider], func(kind schema.GroupVersionResource) bool {
 			served, _ := e.serves(kind)
 			return served
 		})
 		if served {
 			there++
 		}
-		switch policies := asked[tool.provider]; {
+		switch policies := asked[provider]; {
 		case len(policies) > 0 && served:
-			e.ok("%s is served, as %d policies ask for", tool.provider, len(policies))
+			e.ok("%s is served, as %d policies ask for", provider, len(policies))
 		case len(policies) > 0:
-			e.found(Problem, fmt.Sprintf("install %s, or set spec.gitOps.provider of the policy to None", tool.provider),
-				"the API server does not serve the kinds of %s, which %s asks", tool.provider, strings.Join(policies, ", "))
+			e.found(Problem, fmt.Sprintf("install %s, or set spec.gitOps.provider of the policy to None", provider),
+				"the API server does not serve the kinds of %s, which %s asks", provider, strings.Join(policies, ", "))
 		}
 	}
 	if policies := asked[v1alpha1.ProviderAuto]; len(policies) > 0 && there == 0 {

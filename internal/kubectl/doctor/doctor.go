@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/discovery"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 	"github.com/kick-dev/kick/internal/kubectl/text"
@@ -56,14 +57,16 @@ type Input struct {
 type examination struct {
 	Input
 	// manager is set by checkManager, and stays nil if there is none.
-	manager  *installation.Manager
+	manager *installation.Manager
+	// parsed holds the policies of the namespaces that policiesIn has read.
+	parsed   map[string][]policy.Policy
 	findings []Finding
 	check    string
 }
 
 // Examine makes all checks, in an order in which the cause of a trouble comes before its effects.
 func Examine(ctx context.Context, in Input) []Finding {
-	e := &examination{Input: in}
+	e := &examination{Input: in, parsed: map[string][]policy.Policy{}}
 	for _, check := range []struct {
 		name string
 		run  func(context.Context, *examination)
@@ -96,9 +99,12 @@ func (e *examination) found(status Status, remedy, format string, args ...any) {
 
 func (e *examination) ok(format string, args ...any) { e.found(OK, "", format, args...) }
 
-// failed records a check that could not run. A missing right or a missing CRD counts as not seen; the CRDs have their own check.
-func (e *examination) failed(err error, what string) {
+// failed reports whether a read has failed, and records that as a finding. A missing permission or a missing CRD counts as not seen;
+// the CRDs have their own check.
+func (e *examination) failed(err error, what string) bool {
 	switch {
+	case err == nil:
+		return false
 	case meta.IsNoMatchError(err):
 		e.found(Unseen, crdRemedy, "%s: the API server does not serve that kind", what)
 	case apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err):
@@ -106,6 +112,7 @@ func (e *examination) failed(err error, what string) {
 	default:
 		e.found(Problem, "find out why the API server answers so, and run the doctor again", "%s: %v", what, err)
 	}
+	return true
 }
 
 // nameLabel holds the chart's name, or nameOverride.

@@ -182,10 +182,8 @@ func (h *fakeCluster) get(
 	if !ok {
 		return c.Get(ctx, key, object, options...)
 	}
-	crds, err := shape.CRDs()
-	if err != nil {
-		return err
-	}
+	crds := shape.CRDs()
+	var err error
 	for i := range crds {
 		if crds[i].Name == key.Name {
 			found.Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(&crds[i])

@@ -3,7 +3,6 @@ package doctor
 import (
 	"context"
 	"slices"
-	"strings"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -28,11 +27,7 @@ func checkIntegrations(ctx context.Context, e *examination) {
 			return !f.Asked(&p.Terms().Discovery) || !e.watches(p.GetNamespace())
 		})
 		served, err := e.serves(f.Resource)
-		switch {
-		case len(asking) == 0:
-		case err != nil:
-			e.failed(err, "the kinds of "+f.Name)
-		default:
+		if len(asking) > 0 && !e.failed(err, "the kinds of "+f.Name) {
 			checkFeature(ctx, e, f, asking, served)
 		}
 		if served && f == feature.ArgoRollouts {
@@ -60,7 +55,7 @@ func checkFeature(ctx context.Context, e *examination, f *feature.Feature, askin
 	switch {
 	case !served:
 		e.found(Problem, f.HowToInstall(), "%s: the API server does not serve %s", askedBy, f.Resource.GroupResource())
-	case e.grants(ctx, f.Rules, askedBy, f.HowToGrant()):
+	case e.grants(ctx, permissionsOf(metav1.NamespaceAll, f.Rules...), askedBy+": ", f.HowToGrant()):
 		e.ok("%s: served, and KICK has the rights", askedBy)
 	}
 }
@@ -68,28 +63,9 @@ func checkFeature(ctx context.Context, e *examination, f *feature.Feature, askin
 // checkRolloutsSeen matters even if no policy asks for Rollouts.
 func checkRolloutsSeen(ctx context.Context, e *examination) {
 	rollouts := feature.ArgoRollouts.Resource
-	e.grants(ctx, []rbacv1.PolicyRule{{
+	e.grants(ctx, permissionsOf(metav1.NamespaceAll, rbacv1.PolicyRule{
 		APIGroups: []string{rollouts.Group}, Resources: []string{rollouts.Resource}, Verbs: []string{"get", "list", "watch"},
-	}}, "KICK cannot recognize a Deployment behind the workloadRef of a Rollout", rolesRemedy)
-}
-
-// grants reports whether KICK is known to have the rights of some rules. A missing one is a problem of the subject.
-func (e *examination) grants(ctx context.Context, rules []rbacv1.PolicyRule, subject, remedy string) bool {
-	if e.manager == nil {
-		return false // The check of the rights says why.
-	}
-	var rights []right
-	for _, rule := range rules {
-		rights = append(rights, rightsOf(rule, false)...)
-	}
-	missing, err := e.missing(ctx, rights)
-	switch {
-	case err != nil:
-		e.failed(err, "the rights of "+e.account())
-	case len(missing) > 0:
-		e.found(Problem, remedy, "%s: %s may not %s", subject, e.account(), strings.Join(missing, ", "))
-	}
-	return err == nil && len(missing) == 0
+	}), "KICK cannot recognize a Deployment behind the workloadRef of a Rollout: ", rolesRemedy)
 }
 
 // hintAtRollouts names the Rollouts that no policy in their reach asks for. That may be meant, so it is no warning.
@@ -98,8 +74,7 @@ func hintAtRollouts(ctx context.Context, e *examination, asking []v1alpha1.Polic
 	for _, namespace := range e.namespaces() {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(v1alpha1.ArgoRollout.GroupVersion().WithKind(string(v1alpha1.ArgoRollout) + "List"))
-		if err := e.Client.List(ctx, list, client.InNamespace(namespace)); err != nil {
-			e.failed(err, "the Rollouts of Argo Rollouts")
+		if err := e.Client.List(ctx, list, client.InNamespace(namespace)); e.failed(err, "the Rollouts of Argo Rollouts") {
 			return
 		}
 		for i := range list.Items {

@@ -13,8 +13,7 @@ import (
 // checkNotifications looks for notifications whose messages do not get through. It says nothing about a cluster that has none.
 func checkNotifications(ctx context.Context, e *examination) {
 	var list v1alpha1.KickNotificationList
-	if err := e.Client.List(ctx, &list); err != nil && !meta.IsNoMatchError(err) {
-		e.failed(err, "the notifications of all namespaces")
+	if err := e.Client.List(ctx, &list); meta.IsNoMatchError(err) || e.failed(err, "the notifications of all namespaces") {
 		return
 	}
 	working := 0

@@ -10,7 +10,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/foreign"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -51,18 +50,13 @@ func (e *examination) beside(
 	ctx context.Context, tool v1alpha1.Tool, runs *appsv1.Deployment, all []*workload.Workload, restarts func(*workload.Workload) bool,
 ) {
 	var shared []string
-	scopes, policies := &facts.Scopes{Cache: e.Client, Reserved: e.Namespace}, map[string][]policy.Policy{}
 	for _, w := range all {
-		namespace := w.Key.Namespace
-		if _, read := policies[namespace]; !read && e.watches(namespace) {
-			var err error
-			if policies[namespace], err = scopes.Policies(ctx, namespace); err != nil {
-				e.failed(err, "the policies of namespace "+namespace)
-				return
-			}
+		policies, read := e.policiesIn(ctx, w.Key.Namespace)
+		if !read {
+			return
 		}
-		if scope := policy.ScopeOf(policies[namespace], w.Described()); scope.Managed() && !scope.DryRun() && restarts(w) {
-			shared = append(shared, migrate.WorkloadOf(w).String()+" in namespace "+namespace)
+		if scope := policy.ScopeOf(policies, w.Described()); scope.Managed() && !scope.DryRun() && restarts(w) {
+			shared = append(shared, located(w.Key))
 		}
 	}
 	if slices.Sort(shared); len(shared) == 0 {

@@ -3,8 +3,6 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -24,13 +22,17 @@ func (e *examination) policies(ctx context.Context) ([]v1alpha1.Policy, error) {
 	return stored, err
 }
 
-// storedPolicies lists the policies, and records a failure.
-func storedPolicies(ctx context.Context, e *examination) (stored []v1alpha1.Policy, listed bool) {
-	stored, err := e.policies(ctx)
-	if err != nil {
-		e.failed(err, "the policies of all namespaces")
+// policiesIn returns the policies that KICK applies in a namespace, and records a failure.
+func (e *examination) policiesIn(ctx context.Context, namespace string) (policies []policy.Policy, read bool) {
+	if policies, read = e.parsed[namespace]; read || !e.watches(namespace) {
+		return policies, true
 	}
-	return stored, err == nil
+	policies, err := (&facts.Scopes{Cache: e.Client, Reserved: e.Namespace}).Policies(ctx, namespace)
+	if e.failed(err, "the policies of namespace "+namespace) {
+		return nil, false
+	}
+	e.parsed[namespace] = policies
+	return policies, true
 }
 
 // nameOf puts the namespace before the name of a policy, or the kind if it has no namespace.
@@ -40,8 +42,8 @@ func nameOf(of v1alpha1.Policy) string {
 
 // checkPolicies looks for policies that a person has to mend.
 func checkPolicies(ctx context.Context, e *examination) {
-	stored, listed := storedPolicies(ctx, e)
-	if !listed {
+	stored, err := e.policies(ctx)
+	if e.failed(err, "the policies of all namespaces") {
 		return
 	}
 	bad, outside, inForce := 0, []string{}, map[string]int{}
@@ -131,38 +133,5 @@ func checkOversights(e *examination, name string, conditions []metav1.Condition)
 		if remedy := oversightRemedies[condition.Reason]; remedy != "" && condition.Type != v1alpha1.ConditionReady {
 			e.found(Warning, remedy, "%s, %s: %s", name, condition.Reason, condition.Message)
 		}
-	}
-}
-
-// checkRequests looks for restarts that a person has to help.
-func checkRequests(ctx context.Context, e *examination) {
-	var list v1alpha1.KickRequestList
-	if err := e.Client.List(ctx, &list); err != nil {
-		e.failed(err, "the requests of all namespaces")
-		return
-	}
-	const most = 10
-	checkFlapping(e, list.Items, most)
-	bad, waiting := 0, 0
-	for i := range list.Items {
-		of := &list.Items[i]
-		if of.Status.Phase.Waiting() {
-			waiting++
-		}
-		stalled := meta.FindStatusCondition(of.Status.Conditions, v1alpha1.ConditionStalled)
-		if stalled == nil || stalled.Status != metav1.ConditionTrue {
-			continue
-		}
-		if bad++; bad <= most {
-			target := strings.ToLower(string(of.Spec.TargetRef.Kind)) + "/" + of.Spec.TargetRef.Name
-			e.found(Warning, fmt.Sprintf("kubectl kick explain %s -n %s", target, of.Namespace),
-				"%s in namespace %s, %s: %s", target, of.Namespace, stalled.Reason, stalled.Message)
-		}
-	}
-	if bad > most {
-		e.found(Warning, "kubectl kick status -A", "%d more need somebody's help", bad-most)
-	}
-	if bad == 0 {
-		e.ok("none needs help; waiting: %d", waiting)
 	}
 }

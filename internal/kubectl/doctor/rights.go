@@ -1,35 +1,27 @@
 package doctor
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/kick-dev/kick/config"
 )
 
-// right is something that KICK has to be allowed.
-type right struct {
-	group, resource, subresource, name, verb string
-	// own is true if KICK needs the right only in its own namespace.
-	own bool
-}
+// permission is something that KICK has to be allowed. Without a namespace, KICK needs it wherever it works.
+type permission authorizationv1.ResourceAttributes
 
-func (r right) String() string {
-	resource := r.resource
-	if r.subresource != "" {
-		resource += "/" + r.subresource
-	}
-	if r.group != "" {
-		resource += "." + r.group
-	}
-	return r.verb + " " + resource
+func (p permission) String() string {
+	return p.Verb + " " + schema.GroupResource{Group: p.Group, Resource: path.Join(p.Resource, p.Subresource)}.String()
 }
 
 // occasional are the API groups that KICK only needs beside other tools, and for metrics and webhooks.
@@ -37,39 +29,42 @@ var occasional = []string{
 	"argoproj.io", "kustomize.toolkit.fluxcd.io", "helm.toolkit.fluxcd.io", "authentication.k8s.io", "authorization.k8s.io",
 }
 
-// needed returns the rights of the generated roles that every installation needs.
-func needed() ([]right, error) {
-	var rights []right
-	decoder := utilyaml.NewYAMLOrJSONDecoder(strings.NewReader(string(config.Roles)), 4096)
+// needed returns the permissions of the generated roles that this installation needs.
+func (e *examination) needed() (all []permission) {
+	decoder := utilyaml.NewYAMLOrJSONDecoder(bytes.NewReader(config.Roles), 4096)
 	for {
 		var role rbacv1.ClusterRole // A Role has the same shape.
 		if err := decoder.Decode(&role); err != nil {
 			break // The end.
 		}
-		for _, rule := range role.Rules {
-			rights = append(rights, rightsOf(rule, role.Kind == "Role")...)
+		namespace := metav1.NamespaceAll
+		if role.Kind == "Role" {
+			namespace = e.Namespace
 		}
+		all = append(all, permissionsOf(namespace, role.Rules...)...)
 	}
-	if len(rights) == 0 {
-		return nil, fmt.Errorf("the generated roles hold no rule")
+	if e.manager.Watched() != nil {
+		clusterWide := []string{"clusterkickpolicies", "namespaces", "nodes"} // No Role can grant them.
+		all = slices.DeleteFunc(all, func(p permission) bool { return slices.Contains(clusterWide, p.Resource) })
 	}
-	return slices.DeleteFunc(rights, func(r right) bool { return slices.Contains(occasional, r.group) }), nil
+	return slices.DeleteFunc(all, func(p permission) bool { return slices.Contains(occasional, p.Group) })
 }
 
-func rightsOf(rule rbacv1.PolicyRule, own bool) []right {
-	if len(rule.ResourceNames) > 0 {
-		return nil // Only for the readiness of installations of the whole cluster.
-	}
-	var rights []right
-	for _, group := range rule.APIGroups {
-		for _, resource := range rule.Resources {
-			for _, verb := range rule.Verbs {
-				name, sub, _ := strings.Cut(resource, "/")
-				rights = append(rights, right{group: group, resource: name, subresource: sub, verb: verb, own: own})
+func permissionsOf(namespace string, rules ...rbacv1.PolicyRule) (all []permission) {
+	for _, rule := range rules {
+		if len(rule.ResourceNames) > 0 {
+			continue // Only for the readiness of installations of the whole cluster.
+		}
+		for _, group := range rule.APIGroups {
+			for _, resource := range rule.Resources {
+				for _, verb := range rule.Verbs {
+					name, sub, _ := strings.Cut(resource, "/")
+					all = append(all, permission{Namespace: namespace, Group: group, Resource: name, Subresource: sub, Verb: verb})
+				}
 			}
 		}
 	}
-	return rights
+	return all
 }
 
 const rolesRemedy = "helm upgrade --install kick charts/kick, with the values of the installation, brings the roles back; " +
@@ -81,74 +76,55 @@ func checkRights(ctx context.Context, e *examination) {
 		e.found(Unseen, "", "without its Deployment the account of KICK is not known")
 		return
 	}
-	rights, err := needed()
-	if err != nil {
-		e.failed(err, "the rights KICK needs")
-		return
+	if needed := e.needed(); e.grants(ctx, needed, "", rolesRemedy) {
+		e.ok("%s has the %d rights it needs", e.account(), len(needed))
 	}
-	if e.manager.Watched() != nil {
-		clusterWide := []string{"clusterkickpolicies", "namespaces", "nodes"} // No Role can grant them.
-		rights = slices.DeleteFunc(rights, func(r right) bool { return slices.Contains(clusterWide, r.resource) })
-	}
-	missing, err := e.missing(ctx, rights)
-	if err != nil {
-		e.failed(err, "the rights of "+e.account())
-		return
-	}
-	if len(missing) > 0 {
-		e.found(Problem, rolesRemedy, "%s may not %s", e.account(), strings.Join(missing, ", "))
-		return
-	}
-	e.ok("%s has the %d rights it needs", e.account(), len(rights))
 }
 
 // namespaces lists where KICK works. The empty name stands for all.
 func (e *examination) namespaces() []string {
-	if e.manager != nil && e.manager.Watched() != nil {
-		return e.manager.Watched()
+	if watched := e.manager.Watched(); watched != nil {
+		return watched
 	}
 	return []string{metav1.NamespaceAll}
 }
 
-// missing names the rights that KICK lacks.
-func (e *examination) missing(ctx context.Context, rights []right) ([]string, error) {
+// grants reports whether KICK is known to have some permissions. It records the missing ones as a problem that begins with the prefix.
+func (e *examination) grants(ctx context.Context, needed []permission, prefix, remedy string) bool {
+	if e.manager == nil {
+		return false // checkRights says why.
+	}
 	var missing []string
-	for _, r := range rights {
+	for _, p := range needed {
 		where := e.namespaces()
-		if r.own {
-			where = []string{e.Namespace}
+		if p.Namespace != "" {
+			where = []string{p.Namespace}
 		}
-		for _, namespace := range where {
-			allowed, err := e.may(ctx, namespace, r)
-			if err != nil {
-				return nil, err
-			}
-			if !allowed {
-				missing = append(missing, lacking(r, namespace))
+		for _, p.Namespace = range where {
+			switch allowed, err := e.may(ctx, p); {
+			case e.failed(err, "the rights of "+e.account()):
+				return false
+			case allowed:
+			case p.Namespace == metav1.NamespaceAll:
+				missing = append(missing, p.String())
+			default:
+				missing = append(missing, p.String()+" in "+p.Namespace)
 			}
 		}
 	}
-	return missing, nil
-}
-
-func lacking(r right, namespace string) string {
-	if namespace == metav1.NamespaceAll {
-		return r.String()
+	if len(missing) > 0 {
+		e.found(Problem, remedy, "%s%s may not %s", prefix, e.account(), strings.Join(missing, ", "))
 	}
-	return r.String() + " in " + namespace
+	return len(missing) == 0
 }
 
-func (e *examination) may(ctx context.Context, namespace string, r right) (bool, error) {
+func (e *examination) may(ctx context.Context, p permission) (bool, error) {
 	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
 		User: e.account(), Groups: []string{"system:serviceaccounts", "system:serviceaccounts:" + e.Namespace, "system:authenticated"},
-		ResourceAttributes: &authorizationv1.ResourceAttributes{
-			Namespace: namespace, Group: r.group, Resource: r.resource, Subresource: r.subresource, Verb: r.verb, Name: r.name,
-		},
+		ResourceAttributes: (*authorizationv1.ResourceAttributes)(&p),
 	}}
-	if err := e.Client.Create(ctx, review); err != nil {
-		return false, err
-	}
-	return review.Status.Allowed, nil
+	err := e.Client.Create(ctx, review)
+	return review.Status.Allowed, err
 }
 
 // account is the user name of KICK's service account.

@@ -30,10 +30,7 @@ func unlimited(path string, of *apiextensionsv1.JSONSchemaProps) (paths []string
 }
 
 func TestEveryListAndTextThatUsersWriteHasALimit(t *testing.T) {
-	crds, err := shape.CRDs()
-	if err != nil {
-		t.Fatal(err)
-	}
+	crds := shape.CRDs()
 	specs := 0
 	for _, crd := range crds {
 		for _, version := range crd.Spec.Versions {

@@ -22,6 +22,7 @@ import (
 	apivalidation "k8s.io/apimachinery/pkg/api/validation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	celconfig "k8s.io/apiserver/pkg/apis/cel"
 	"sigs.k8s.io/yaml"
@@ -36,68 +37,47 @@ type Schema struct {
 	rules      *cel.Validator
 }
 
-// CRDs returns the CustomResourceDefinitions that belong to this version.
-func CRDs() ([]apiextensionsv1.CustomResourceDefinition, error) {
-	var crds []apiextensionsv1.CustomResourceDefinition
-	files, err := fs.Glob(config.CRDs, "crd/bases/*.yaml")
-	if err != nil {
-		return nil, err
+// CRDs returns the CustomResourceDefinitions that belong to this version. They are compiled in, so a CRD that does not parse is a
+// defect of the build, and panics.
+func CRDs() []apiextensionsv1.CustomResourceDefinition {
+	files := must(fs.Glob(config.CRDs, "crd/bases/*.yaml"))
+	crds := make([]apiextensionsv1.CustomResourceDefinition, len(files))
+	for i, file := range files {
+		utilruntime.Must(yaml.UnmarshalStrict(must(config.CRDs.ReadFile(file)), &crds[i]))
 	}
-	for _, file := range files {
-		text, err := config.CRDs.ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
-		var crd apiextensionsv1.CustomResourceDefinition
-		if err := yaml.UnmarshalStrict(text, &crd); err != nil {
-			return nil, fmt.Errorf("parse %s: %w", file, err)
-		}
-		crds = append(crds, crd)
-	}
-	return crds, nil
+	return crds
+}
+
+func must[T any](value T, err error) T {
+	utilruntime.Must(err)
+	return value
 }
 
 // schemas parses the schemas once, by kind. A folder may hold thousands of objects.
-var schemas = sync.OnceValues(func() (map[string]*Schema, error) {
-	crds, err := CRDs()
-	if err != nil {
-		return nil, err
-	}
+var schemas = sync.OnceValue(func() map[string]*Schema {
 	byKind := map[string]*Schema{}
-	for i := range crds {
-		if byKind[crds[i].Spec.Names.Kind], err = parse(&crds[i]); err != nil {
-			return nil, err
-		}
+	for _, crd := range CRDs() {
+		byKind[crd.Spec.Names.Kind] = parse(crd.Spec.Versions[0].Schema.OpenAPIV3Schema)
 	}
-	return byKind, nil
+	return byKind
 })
 
 // Of returns the schema of a kind of KICK's.
 func Of(kind string) (*Schema, error) {
-	byKind, err := schemas()
-	if err != nil || byKind[kind] != nil {
-		return byKind[kind], err
+	if schema, known := schemas()[kind]; known {
+		return schema, nil
 	}
-	kinds := slices.Sorted(maps.Keys(byKind))
+	kinds := slices.Sorted(maps.Keys(schemas()))
 	return nil, fmt.Errorf("KICK has no kind %q: write %s", kind, cmp.Or(Meant(kind, kinds), "one of "+strings.Join(kinds, ", ")))
 }
 
-func parse(crd *apiextensionsv1.CustomResourceDefinition) (*Schema, error) {
+func parse(written *apiextensionsv1.JSONSchemaProps) *Schema {
 	var internal apiextensions.JSONSchemaProps
-	err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(
-		crd.Spec.Versions[0].Schema.OpenAPIV3Schema, &internal, nil)
-	if err != nil {
-		return nil, fmt.Errorf("read the schema of %s: %w", crd.Name, err)
-	}
-	s := &Schema{}
-	if s.structural, err = structuralschema.NewStructural(&internal); err != nil {
-		return nil, fmt.Errorf("read the schema of %s: %w", crd.Name, err)
-	}
-	if s.validator, _, err = validation.NewSchemaValidator(&internal); err != nil {
-		return nil, fmt.Errorf("read the schema of %s: %w", crd.Name, err)
-	}
-	s.rules = cel.NewValidator(s.structural, true, celconfig.PerCallLimit)
-	return s, nil
+	utilruntime.Must(apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(written, &internal, nil))
+	structural := must(structuralschema.NewStructural(&internal))
+	validator, _, err := validation.NewSchemaValidator(&internal)
+	utilruntime.Must(err)
+	return &Schema{validator: validator, structural: structural, rules: cel.NewValidator(structural, true, celconfig.PerCallLimit)}
 }
 
 // Check sets the defaults of an object and returns every fault of its shape.
