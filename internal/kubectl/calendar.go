@@ -27,7 +27,7 @@ func newCalendar(p *plugin) *cobra.Command {
 		files policyFiles
 		days  int
 		zone  string
-		as    format
+		as    string
 	)
 	cmd := &cobra.Command{
 		Use:   "calendar (KICKPOLICY | -f FILE [KICKPOLICY])",

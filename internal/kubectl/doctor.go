@@ -12,7 +12,7 @@ import (
 )
 
 func newDoctor(p *plugin) *cobra.Command {
-	var as format
+	var as string
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Find out what is wrong with KICK in this cluster",

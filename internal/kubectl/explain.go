@@ -10,7 +10,7 @@ import (
 )
 
 func newExplain(p *plugin) *cobra.Command {
-	var as format
+	var as string
 	cmd := &cobra.Command{
 		Use:   "explain KIND/NAME",
 		Short: "Explain what KICK decides about a workload, and why",

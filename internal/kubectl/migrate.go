@@ -58,43 +58,35 @@ type migrationReader struct {
 }
 
 func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, error) {
-	cluster := migrate.Cluster{Reserved: m.KickNamespace}
-	var err error
-	if cluster.Workloads, err = m.managedWorkloads(ctx); err != nil {
-		return cluster, err
-	}
-	unmanaged, err := m.unmanagedWorkloads(ctx)
-	if err != nil {
-		return cluster, err
-	}
-	cluster.Workloads = append(cluster.Workloads, unmanaged...)
-	if cluster.Sources, err = m.annotatedSources(ctx); err != nil {
-		return cluster, err
-	}
-	if cluster.Reloaders, err = m.reloaders(ctx); err != nil {
-		return cluster, err
-	}
-	if slices.ContainsFunc(cluster.Reloaders, func(r migrate.Reloader) bool { return r.SelectsNamespaces() }) {
-		if cluster.Namespaces, err = m.namespaceLabels(ctx); err != nil {
+	cluster := migrate.Cluster{Reserved: m.KickNamespace, Namespaces: map[string]labels.Set{}}
+	for _, read := range []func(context.Context, *migrate.Cluster) error{
+		m.managedWorkloads, m.unmanagedWorkloads, m.annotatedSources, m.reloaders, m.namespaceLabels, m.policies,
+	} {
+		if err := read(ctx, &cluster); err != nil {
 			return cluster, err
 		}
 	}
+	return cluster, nil
+}
+
+// policies lists the existing policies, whose names are taken.
+func (m migrationReader) policies(ctx context.Context, into *migrate.Cluster) error {
 	if installed, _ := m.Manager(ctx); m.everywhere && installed.Watches(metav1.NamespaceAll) { // KICK may not be installed yet.
 		var existing v1alpha1.ClusterKickPolicyList
 		if err := m.listIfAllowed(ctx, "ClusterKickPolicies that exist", &existing); err != nil {
-			return cluster, err
+			return err
 		}
-		cluster.Whole, cluster.ClusterPolicies = true, existing.Items
+		into.Whole, into.ClusterPolicies = true, existing.Items
 	}
 	var policies v1alpha1.KickPolicyList
-	err = m.listIfAllowed(ctx, "KickPolicies that exist", &policies, m.In(m.everywhere))
-	cluster.Policies = policies.Items
-	return cluster, err
+	err := m.listIfAllowed(ctx, "KickPolicies that exist", &policies)
+	into.Policies = policies.Items
+	return err
 }
 
 // listIfAllowed lists objects. A forbidden list causes a remark, and an unknown kind gives an empty list.
-func (m migrationReader) listIfAllowed(ctx context.Context, what string, list client.ObjectList, options ...client.ListOption) error {
-	err := m.Client.List(ctx, list, options...)
+func (m migrationReader) listIfAllowed(ctx context.Context, what string, list client.ObjectList) error {
+	err := m.Client.List(ctx, list, m.In(m.everywhere))
 	switch {
 	case apierrors.IsForbidden(err):
 		m.remark("Not seen: %s, which you may not list.", what)
@@ -105,57 +97,54 @@ func (m migrationReader) listIfAllowed(ctx context.Context, what string, list cl
 }
 
 // managedWorkloads lists the workloads of the kinds that a policy selects by default.
-func (m migrationReader) managedWorkloads(ctx context.Context) ([]migrate.Workload, error) {
+func (m migrationReader) managedWorkloads(ctx context.Context, into *migrate.Cluster) error {
 	list, err := m.Workloads().InNamespace(ctx, string(m.In(m.everywhere)))
-	if err != nil {
-		return nil, err
-	}
-	var workloads []migrate.Workload
 	for _, w := range list {
 		if workload.BuiltIn(w.Key.Kind) { // Rollouts count whether KICK is set up for them or not.
-			workloads = append(workloads, migrate.WorkloadOf(w))
+			into.Workloads = append(into.Workloads, migrate.WorkloadOf(w))
 		}
 	}
-	return workloads, nil
+	return err
 }
 
 // annotatedSources lists the metadata of Secrets and ConfigMaps, without their content.
-func (m migrationReader) annotatedSources(ctx context.Context) ([]migrate.Source, error) {
-	var sources []migrate.Source
+func (m migrationReader) annotatedSources(ctx context.Context, into *migrate.Cluster) error {
 	for _, kind := range source.Kinds() {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(schema.GroupVersionKind{Version: "v1", Kind: string(kind) + "List"})
-		if err := m.listIfAllowed(ctx, fmt.Sprintf("annotations of %ss", kind), list, m.In(m.everywhere)); err != nil {
-			return nil, err
+		if err := m.listIfAllowed(ctx, fmt.Sprintf("annotations of %ss", kind), list); err != nil {
+			return err
 		}
 		for i := range list.Items {
-			sources = append(sources, migrate.Source{
+			into.Sources = append(into.Sources, migrate.Source{
 				Namespace: list.Items[i].Namespace, Source: deps.Source{Kind: kind, Name: list.Items[i].Name},
 				Labels: list.Items[i].Labels, Annotations: list.Items[i].Annotations,
 			})
 		}
 	}
-	return sources, nil
+	return nil
 }
 
-// namespaceLabels reads the labels of the namespaces. It uses Get for a single namespace, since its users often may not list.
-func (m migrationReader) namespaceLabels(ctx context.Context) (map[string]labels.Set, error) {
+// namespaceLabels reads the labels of the namespaces if a Reloader selects by them. It uses Get for a single namespace, since its
+// users often may not list.
+func (m migrationReader) namespaceLabels(ctx context.Context, into *migrate.Cluster) error {
+	if !slices.ContainsFunc(into.Reloaders, func(r migrate.Reloader) bool { return r.SelectsNamespaces() }) {
+		return nil
+	}
+	if !m.everywhere {
+		var own corev1.Namespace
+		if err := m.Client.Get(ctx, client.ObjectKey{Name: m.Namespace}, &own); err != nil {
+			return fmt.Errorf("get the labels of the namespace: %w", err)
+		}
+		into.Namespaces[own.Name] = own.Labels
+		return nil
+	}
 	var list corev1.NamespaceList
-	if m.everywhere {
-		if err := m.listIfAllowed(ctx, "labels of namespaces", &list); err != nil {
-			return nil, err
-		}
-	} else {
-		list.Items = make([]corev1.Namespace, 1)
-		if err := m.Client.Get(ctx, client.ObjectKey{Name: m.Namespace}, &list.Items[0]); err != nil {
-			return nil, fmt.Errorf("get the labels of the namespace: %w", err)
-		}
-	}
-	found := map[string]labels.Set{}
+	err := m.listIfAllowed(ctx, "labels of namespaces", &list)
 	for i := range list.Items {
-		found[list.Items[i].Name] = list.Items[i].Labels
+		into.Namespaces[list.Items[i].Name] = list.Items[i].Labels
 	}
-	return found, nil
+	return err
 }
 
 // unmanaged are the kinds of workloads that Reloader restarts and no policy selects by default, with the place of their templates.
@@ -170,23 +159,22 @@ var unmanaged = []struct {
 }
 
 // unmanagedWorkloads lists the workloads of those kinds.
-func (m migrationReader) unmanagedWorkloads(ctx context.Context) ([]migrate.Workload, error) {
-	var workloads []migrate.Workload
+func (m migrationReader) unmanagedWorkloads(ctx context.Context, into *migrate.Cluster) error {
 	for _, kind := range unmanaged {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
-		if err := m.listIfAllowed(ctx, kind.Kind+"s", list, m.In(m.everywhere)); err != nil {
-			return nil, err
+		if err := m.listIfAllowed(ctx, kind.Kind+"s", list); err != nil {
+			return err
 		}
 		for i := range list.Items {
 			found, err := unmanagedWorkload(&list.Items[i], kind.template)
 			if err != nil {
-				return nil, err
+				return err
 			}
-			workloads = append(workloads, found)
+			into.Workloads = append(into.Workloads, found)
 		}
 	}
-	return workloads, nil
+	return nil
 }
 
 func unmanagedWorkload(object *unstructured.Unstructured, path []string) (migrate.Workload, error) {

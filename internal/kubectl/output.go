@@ -18,53 +18,41 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// format of an output.
-type format string
-
-// The formats.
+// The formats of the output.
 const (
-	formatText format = "text"
-	formatWide format = "wide"
-	formatJSON format = "json"
-	formatYAML format = "yaml"
-	formatSVG  format = "svg"
-	formatHTML format = "html"
+	formatText = "text"
+	formatWide = "wide"
+	formatJSON = "json"
+	formatYAML = "yaml"
+	formatSVG  = "svg"
+	formatHTML = "html"
 )
 
 // formatFlag adds -o with the formats that a command knows; the first is the default.
-func formatFlag(cmd *cobra.Command, into *format, known ...format) {
+func formatFlag(cmd *cobra.Command, into *string, known ...string) {
 	*into = known[0]
-	value := &formatValue{into, known}
-	cmd.Flags().VarP(value, "output", "o", "Output format")
-	utilruntime.Must(cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(value.names(), cobra.ShellCompDirectiveNoFileComp)))
+	cmd.Flags().VarP(&formatValue{into, known}, "output", "o", "Output format")
+	utilruntime.Must(cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(known, cobra.ShellCompDirectiveNoFileComp)))
 }
 
 type formatValue struct {
-	chosen *format
-	known  []format
+	chosen *string
+	known  []string
 }
 
 // String implements pflag.Value.
-func (v *formatValue) String() string { return string(*v.chosen) }
+func (v *formatValue) String() string { return *v.chosen }
 
 // Type implements pflag.Value.
-func (v *formatValue) Type() string { return strings.Join(v.names(), "|") }
+func (v *formatValue) Type() string { return strings.Join(v.known, "|") }
 
 // Set implements pflag.Value.
 func (v *formatValue) Set(text string) error {
-	if !slices.Contains(v.known, format(text)) {
-		return fmt.Errorf("must be one of %s", strings.Join(v.names(), ", "))
+	if !slices.Contains(v.known, text) {
+		return fmt.Errorf("must be one of %s", strings.Join(v.known, ", "))
 	}
-	*v.chosen = format(text)
+	*v.chosen = text
 	return nil
-}
-
-func (v *formatValue) names() []string {
-	names := make([]string, len(v.known))
-	for i, known := range v.known {
-		names[i] = string(known)
-	}
-	return names
 }
 
 // drawable is the result of a command that offers the formats SVG and HTML.
@@ -74,7 +62,7 @@ type drawable interface {
 }
 
 // write prints an object in the chosen format.
-func write(out io.Writer, as format, object any, asText func(io.Writer) error) error {
+func write(out io.Writer, as string, object any, asText func(io.Writer) error) error {
 	switch as {
 	case formatSVG:
 		return object.(drawable).WriteSVG(out)

@@ -37,7 +37,7 @@ type unflushed struct{ io.Writer }
 func (unflushed) Flush() error { return nil }
 
 func TestJSONAndYAMLKeepAValueThatTheyEscape(t *testing.T) {
-	for _, as := range []format{formatJSON, formatYAML} {
+	for _, as := range []string{formatJSON, formatYAML} {
 		for _, reason := range actingTexts {
 			var out strings.Builder
 			var read map[string][]string

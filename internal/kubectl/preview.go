@@ -37,7 +37,7 @@ func newPreview(p *plugin) *cobra.Command {
 	var (
 		files   policyFiles
 		offline bool
-		as      format
+		as      string
 	)
 	cmd := &cobra.Command{
 		Use:   "preview -f POLICY.yaml",

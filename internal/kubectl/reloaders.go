@@ -19,21 +19,22 @@ import (
 const reloaderInfo = "reloader-meta-info"
 
 // reloaders finds the installations of Stakater Reloader by their published options, or else by their Deployments.
-func (m migrationReader) reloaders(ctx context.Context) ([]migrate.Reloader, error) {
+func (m migrationReader) reloaders(ctx context.Context, into *migrate.Cluster) error {
 	found, all, err := m.publishedReloaders(ctx)
 	if err == nil && len(found) == 0 {
 		found, all, err = m.deployedReloaders(ctx)
 	}
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("look for Reloader: %w", err)
+		return fmt.Errorf("look for Reloader: %w", err)
 	case !all:
 		m.remark("Not seen: the flags of Reloader, since you may not look for it in all namespaces. Workloads that it restarts by " +
 			"--auto-reload-all or by annotations with other names may be missing.")
 	case len(found) == 0:
 		m.remark("No flags of Reloader were found, so its defaults are assumed.")
 	}
-	return found, nil
+	into.Reloaders = found
+	return nil
 }
 
 // publishedReloaders reads the published options. Options that a removed Reloader left behind count only if no Reloader runs.

@@ -16,6 +16,7 @@ import (
 	"k8s.io/cli-runtime/pkg/printers"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/text"
@@ -24,7 +25,7 @@ import (
 // statusOptions are the flags of the command status.
 type statusOptions struct {
 	everywhere, ended, watch bool
-	as                       format
+	as                       string
 }
 
 func newStatus(p *plugin) *cobra.Command {
@@ -87,10 +88,14 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		return nil
 	}
 	return s.Follow(ctx, options.everywhere, list.ResourceVersion, func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
-		if len(arguments) > 0 && !wanted(r) {
-			return false, nil
+		switch {
+		case len(arguments) > 0 && !wanted(r):
+		case kind == watch.Deleted:
+			s.remark("The request of %s in namespace %s is gone.", targetOf(r), r.Namespace)
+		default:
+			table.add(r, s.Now()) // A change shows even if it ends the request.
 		}
-		return false, showChange(s, table, kind, r)
+		return false, table.Flush()
 	})
 }
 
@@ -105,16 +110,6 @@ func remarkOnFailures(out console, requests []v1alpha1.KickRequest, options stat
 	if failed > 0 && !options.ended && len(arguments) == 0 {
 		out.remark("Failed restarts: %d; --ended shows them.", failed)
 	}
-}
-
-// showChange prints a changed request, even if it has ended. For a deleted request it prints a remark.
-func showChange(s *session, table *statusTable, kind watch.EventType, r *v1alpha1.KickRequest) error {
-	if kind == watch.Deleted {
-		s.remark("The request of %s in namespace %s is gone.", targetOf(r), r.Namespace)
-		return nil
-	}
-	table.add(r, s.Now())
-	return table.Flush()
 }
 
 // requestFilter admits the request of the named workload. Without a name it admits the open requests, and the ended ones if asked.
@@ -173,40 +168,18 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 		}
 		t.row("NAMESPACE", head...)
 	}
-	status, ready := &r.Status, r.Status.Ready()
+	status, ready, changed := &r.Status, r.Status.Ready(), "-"
+	if latest := status.LatestObservedDependencyChange; latest != nil {
+		changed = duration.HumanDuration(now.Sub(latest.Time)) + " ago"
+	}
 	cells := []string{
 		targetOf(r), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), cmp.Or(ready.Reason, "-"),
-		"-", "-", causes(status),
-	}
-	if held := status.Gate; held != nil {
-		cells[3] = until(cmp.Or(held.RequeueAt, held.EndsAt, "-"), now)
-	}
-	cells[3] = withHolder(cells[3], status.Gate)
-	if latest := status.LatestObservedDependencyChange; latest != nil {
-		cells[4] = duration.HumanDuration(now.Sub(latest.Time)) + " ago"
+		until(status.Gate, now), changed, causes(status),
 	}
 	if t.wide {
 		cells = append(cells, cmp.Or(strings.Join(strings.Fields(ready.Message), " "), "-"))
 	}
 	t.row(r.Namespace, cells...)
-}
-
-// withHolder adds to the column UNTIL what the reader cannot find among the policies of the namespace: a canary or a cluster policy.
-func withHolder(until string, held *v1alpha1.Gate) string {
-	switch {
-	case held == nil:
-		return until
-	case held.Reason == v1alpha1.ReasonCanaryFailed:
-		return held.Canary + " recovers"
-	case held.Canary != "":
-		return held.Canary + " is restarted"
-	case clusterHolder(held) == "":
-		return until
-	case until == "-":
-		return clusterHolder(held) + " permits"
-	default:
-		return until + ", by " + clusterHolder(held)
-	}
 }
 
 // clusterHolder names the first cluster policy that holds a restart, empty for none.
@@ -219,13 +192,27 @@ func clusterHolder(held *v1alpha1.Gate) string {
 	return ""
 }
 
-// until shows an instant, with the time that is left.
-func until(instant string, now time.Time) string {
-	at, err := time.Parse(time.RFC3339, instant)
-	if err != nil || !at.After(now) {
-		return instant
+// until says when a wait ends. It adds what the reader cannot find among the policies of the namespace: a canary or a cluster policy.
+func until(gate *v1alpha1.Gate, now time.Time) string {
+	if gate == nil {
+		return "-"
 	}
-	return fmt.Sprintf("%s (in %s)", instant, duration.HumanDuration(at.Sub(now)))
+	end := cmp.Or(gate.RequeueAt, gate.EndsAt)
+	if at := stored.TimeOf(end); at.After(now) {
+		end += " (in " + duration.HumanDuration(at.Sub(now)) + ")"
+	}
+	switch holder := clusterHolder(gate); {
+	case gate.Reason == v1alpha1.ReasonCanaryFailed:
+		return gate.Canary + " recovers"
+	case gate.Canary != "":
+		return gate.Canary + " is restarted"
+	case holder == "":
+		return cmp.Or(end, "-")
+	case end == "":
+		return holder + " permits"
+	default:
+		return end + ", by " + holder
+	}
 }
 
 // causes names the changes that a request is about.

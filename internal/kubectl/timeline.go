@@ -18,7 +18,7 @@ func newTimeline(p *plugin) *cobra.Command {
 	var (
 		everywhere bool
 		since      time.Duration
-		as         format
+		as         string
 	)
 	cmd := &cobra.Command{
 		Use:   "timeline [KIND/NAME]",
@@ -29,10 +29,26 @@ func newTimeline(p *plugin) *cobra.Command {
 		Example: "  kubectl kick timeline deployment/web\n  kubectl kick timeline -A --since 2h -o html > kick.html",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
-			made, err := readTimeline(ctx, s, everywhere, arguments, since)
+			wanted, err := requestFilter(arguments, true)
 			if err != nil {
 				return err
 			}
+			list, err := s.Requests(ctx, everywhere)
+			if err != nil {
+				return err
+			}
+			requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
+			var events eventsv1.EventList
+			if err := s.Client.List(ctx, &events, s.In(everywhere)); apierrors.IsForbidden(err) {
+				s.remark("Not seen: events, which you may not list; the timeline uses requests only.")
+			} else if err != nil {
+				return fmt.Errorf("list the events: %w", err)
+			}
+			from := s.Now().Add(-since)
+			if since == 0 {
+				from = timeline.Reach(requests, s.Now().Add(-24*time.Hour))
+			}
+			made := timeline.Of(requests, events.Items, from, s.Now())
 			return write(p.Out, as, made, made.WriteText)
 		}),
 	}
@@ -40,30 +56,4 @@ func newTimeline(p *plugin) *cobra.Command {
 	durationFlag(cmd, &since, "since", 0, "How far to look back, such as 2h or 7d (default: a day, or as far as the requests remember)")
 	formatFlag(cmd, &as, formatText, formatSVG, formatHTML, formatJSON, formatYAML)
 	return cmd
-}
-
-func readTimeline(ctx context.Context, s *session, everywhere bool, arguments []string, since time.Duration) (timeline.Timeline, error) {
-	wanted, err := requestFilter(arguments, true)
-	if err != nil {
-		return timeline.Timeline{}, err
-	}
-	list, err := s.Requests(ctx, everywhere)
-	if err != nil {
-		return timeline.Timeline{}, err
-	}
-	requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
-	var events eventsv1.EventList
-	err = s.Client.List(ctx, &events, s.In(everywhere))
-	if apierrors.IsForbidden(err) {
-		s.remark("Not seen: events, which you may not list; the timeline uses requests only.")
-		err = nil
-	}
-	if err != nil {
-		return timeline.Timeline{}, fmt.Errorf("list the events: %w", err)
-	}
-	from := s.Now().Add(-since)
-	if since == 0 {
-		from = timeline.Reach(requests, s.Now().Add(-24*time.Hour))
-	}
-	return timeline.Of(requests, events.Items, from, s.Now()), nil
 }

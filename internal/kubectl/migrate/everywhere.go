@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -59,9 +58,7 @@ func except(selector *metav1.LabelSelector, names []string) metav1.LabelSelector
 
 // freeName never names an existing policy, which would lose its windows.
 func freeName(existing []v1alpha1.ClusterKickPolicy) string {
-	name := "reload"
-	for n := 2; slices.ContainsFunc(existing, func(p v1alpha1.ClusterKickPolicy) bool { return p.Name == name }); n++ {
-		name = fmt.Sprintf("reload-%d", n)
-	}
-	return name
+	return firstFree("reload", func(name string) bool {
+		return slices.ContainsFunc(existing, func(p v1alpha1.ClusterKickPolicy) bool { return p.Name == name })
+	})
 }

@@ -137,10 +137,6 @@ func (h *honoring) discover() {
 	}
 }
 
-func usualTriggers(w Workload) foreign.Triggers {
-	return foreign.TriggersOf(v1alpha1.Reloader, w.annotated())
-}
-
 func (h *honoring) annotatedRollout(w Workload) bool {
 	asked := func(tool v1alpha1.Tool) bool { return foreign.TriggersOf(tool, w.annotated()).Asked() }
 	return w.Kind == string(v1alpha1.ArgoRollout) && slices.ContainsFunc(h.spec.Discovery.Honor, asked)
@@ -148,7 +144,7 @@ func (h *honoring) annotatedRollout(w Workload) bool {
 
 func asksForClass(w Workload) bool {
 	return slices.ContainsFunc(w.Consumes, func(s deps.Source) bool {
-		return s.Kind == SecretProviderClass && usualTriggers(w).Fires(s, false)
+		return s.Kind == v1alpha1.SecretProviderClass && foreign.TriggersOf(v1alpha1.Reloader, w.annotated()).Fires(s, false)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 	"github.com/kick-dev/kick/internal/testing/golden"
@@ -18,7 +19,7 @@ func TestTheOutputOfAMigrationThatHonours(t *testing.T) {
 	borrowing := func(lender string) func(*migrate.Workload) {
 		return func(w *migrate.Workload) { w.Lender = lender }
 	}
-	web, class := workload("Deployment", "web", set{auto: "true"}), deps.Source{Kind: migrate.SecretProviderClass, Name: "vault"}
+	web, class := workload("Deployment", "web", set{auto: "true"}), deps.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
 	for name, c := range map[string]migrate.Cluster{
 		"honor-plain":         {Whole: true, Workloads: []migrate.Workload{web, workload("Deployment", "api", set{secret: "licence,tls-.*"})}},
 		"honor-one-namespace": {Workloads: []migrate.Workload{web, workload("Deployment", "free", nil)}},

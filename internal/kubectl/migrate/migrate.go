@@ -92,9 +92,6 @@ type Source struct {
 	Annotations map[string]string
 }
 
-// SecretProviderClass is what volumes of the Secrets Store CSI driver refer to. Reloader can restart for it.
-const SecretProviderClass = v1alpha1.SecretProviderClass
-
 // Migration is the result: a plan for each namespace.
 type Migration struct {
 	// Notes are about Reloader as a whole.

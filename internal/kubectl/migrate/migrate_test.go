@@ -147,7 +147,7 @@ func TestTheOutputOfAMigration(t *testing.T) {
 				auto: "true", "reloader.stakater.com/new-thing": "yes", "reloader.stakater.com/rollout-strategy": "restart", pause: "soon",
 				wave: "true", "wave.pusher.com/extra-secrets": "other/licence",
 			}, onTemplate(set{"wave.pusher.com/config-hash": "abc"}),
-				reads(deps.Source{Kind: v1alpha1.Secret, Name: "db"}, deps.Source{Kind: migrate.SecretProviderClass, Name: "vault"})),
+				reads(deps.Source{Kind: v1alpha1.Secret, Name: "db"}, deps.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"})),
 			workload("CronJob", "report", set{auto: "true"}), workload("CronJob", "stock", set{auto: "true"}),
 			workload("Job", "import", set{auto: "true"}), workload("Rollout", "front", set{auto: "true"}),
 		}},

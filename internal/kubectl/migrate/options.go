@@ -33,18 +33,14 @@ type options struct {
 	foreign.Names
 }
 
-func defaults() options { return options{Names: foreign.Usual()} }
-
 // Assumed stands in for a Reloader that was not found. It has the default annotation names and every integration enabled.
 func Assumed() Reloader {
-	assumed := Reloader{options: defaults()}
-	assumed.ArgoRollouts, assumed.CSI = true, true
-	return assumed
+	return Reloader{options: options{Names: foreign.Usual(), ArgoRollouts: true, CSI: true}}
 }
 
 // Published reads the options that a Reloader has published, as JSON.
 func Published(namespace, published string) (Reloader, error) {
-	r := Reloader{Namespace: namespace, options: defaults()}
+	r := Reloader{Namespace: namespace, options: options{Names: foreign.Usual()}}
 	if err := json.Unmarshal([]byte(published), &r.options); err != nil {
 		return Reloader{}, fmt.Errorf("read the options: %w", err)
 	}
@@ -75,7 +71,7 @@ func runsImage(deployment *appsv1.Deployment, paths ...string) bool {
 // Running reads the options that the Deployment of a Reloader starts it with.
 func Running(deployment *appsv1.Deployment) (Reloader, error) {
 	var arguments []string
-	r := Reloader{Namespace: deployment.Namespace, options: defaults()}
+	r := Reloader{Namespace: deployment.Namespace, options: options{Names: foreign.Usual()}}
 	for _, container := range deployment.Spec.Template.Spec.Containers {
 		arguments = append(append(arguments, container.Command...), container.Args...)
 		for _, variable := range container.Env {

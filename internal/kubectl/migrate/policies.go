@@ -48,12 +48,7 @@ func (p place) cover(groups map[terms][]Workload, all []Workload) (made []Policy
 		for _, w := range chosen {
 			covers = append(covers, w.String())
 		}
-		var others []Workload
-		for _, w := range all {
-			if w.restartable() && !slices.Contains(covers, w.String()) {
-				others = append(others, w)
-			}
-		}
+		others := slices.DeleteFunc(slices.Clone(all), func(w Workload) bool { return !w.restartable() || slices.Contains(covers, w.String()) })
 		object := agreed.policy(p.name)
 		if agreed.rest {
 			object.Spec.Discovery.WorkloadSelector = selection.allBut(others, chosen)
@@ -96,12 +91,19 @@ func (t terms) mark() string {
 // nameFor finds a free name for a policy. It reuses the name of an existing policy only if the specs are equal, because
 // replacing that policy would lose its selector or windows.
 func nameFor(object *v1alpha1.KickPolicy, made []Policy, existing []v1alpha1.KickPolicy) string {
-	free := object.Name
-	for n := 2; slices.ContainsFunc(made, func(p Policy) bool { return p.Object.Name == free }) ||
-		slices.ContainsFunc(existing, func(p v1alpha1.KickPolicy) bool { return p.Name == free && !stores(object, p.Spec) }); n++ {
-		free = fmt.Sprintf("%s-%d", object.Name, n)
+	return firstFree(object.Name, func(name string) bool {
+		return slices.ContainsFunc(made, func(p Policy) bool { return p.Object.Name == name }) ||
+			slices.ContainsFunc(existing, func(p v1alpha1.KickPolicy) bool { return p.Name == name && !stores(object, p.Spec) })
+	})
+}
+
+// firstFree returns the first of base, base-2, base-3 and so on that is not taken.
+func firstFree(base string, taken func(string) bool) string {
+	name := base
+	for n := 2; taken(name); n++ {
+		name = fmt.Sprintf("%s-%d", base, n)
 	}
-	return free
+	return name
 }
 
 // stores reports whether a policy has this spec once the API server has stored it, with all defaults.
@@ -111,13 +113,10 @@ func stores(object *v1alpha1.KickPolicy, spec v1alpha1.KickPolicySpec) bool {
 		return false
 	}
 	written, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
-	if err != nil {
+	if err != nil || len(schema.Check(context.Background(), written)) > 0 {
 		return false
 	}
 	var stored v1alpha1.KickPolicy
-	if faults := schema.Check(context.Background(), written); len(faults) > 0 {
-		return false
-	}
 	err = runtime.DefaultUnstructuredConverter.FromUnstructured(written, &stored)
 	return err == nil && equality.Semantic.DeepEqual(stored.Spec, spec)
 }

@@ -51,7 +51,7 @@ func (r *Reloader) whyIgnored(w Workload, namespace labels.Set, known bool) stri
 // watches reports whether Reloader looks at sources of a kind.
 func (r *Reloader) watches(kind v1alpha1.SourceKind) bool {
 	return !slices.ContainsFunc(r.IgnoredSources, func(ignored string) bool { return strings.EqualFold(ignored, string(kind)+"s") }) &&
-		(kind != SecretProviderClass || r.CSI)
+		(kind != v1alpha1.SecretProviderClass || r.CSI)
 }
 
 // notes returns remarks on the installation as a whole.
@@ -103,7 +103,7 @@ func (r *Reloader) triggers(w Workload) foreign.Triggers {
 // coversFutureSources reports whether Reloader also restarts for sources that the Pod template consumes in the future.
 func coversFutureSources(triggers foreign.Triggers) bool {
 	for kind, one := range triggers {
-		if kind != SecretProviderClass && (one.Auto || one.Unasked) {
+		if kind != v1alpha1.SecretProviderClass && (one.Auto || one.Unasked) {
 			return true
 		}
 	}

@@ -128,7 +128,7 @@ func TestNothingIsSaidOfANamedSourceThatReloaderIgnores(t *testing.T) {
 
 func TestTheFlagsOfReloaderCount(t *testing.T) {
 	web, annotated := workload("Deployment", "web", nil), workload("Deployment", "web", set{auto: "true"})
-	volume := reads(deps.Source{Kind: migrate.SecretProviderClass, Name: "vault"}, deps.Source{Kind: v1alpha1.Secret, Name: "db"})
+	volume := reads(deps.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}, deps.Source{Kind: v1alpha1.Secret, Name: "db"})
 	for name, tc := range map[string]struct {
 		options  string
 		workload migrate.Workload

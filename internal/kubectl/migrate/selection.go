@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // ManagedLabel is added to workloads that no existing label distinguishes.
@@ -69,36 +70,28 @@ func distinguishingLabel(workloads, others []Workload) (key string, values []str
 
 // valuesOf returns the values of a label, nil if some workload lacks it.
 func valuesOf(key string, workloads []Workload) []string {
-	var values []string
+	values := sets.New[string]()
 	for _, w := range workloads {
-		value, labelled := w.Labels[key]
-		if !labelled {
+		if !has(w.Labels, key) {
 			return nil
 		}
-		values = append(values, value)
+		values.Insert(w.Labels[key])
 	}
-	slices.Sort(values)
-	return slices.Compact(values)
+	return sets.List(values)
 }
 
 // unused returns a value of ManagedLabel that none of the workloads has or will get.
 func (s *selection) unused(mark string, workloads []Workload) string {
-	value := mark
-	for n := 2; slices.ContainsFunc(workloads, func(w Workload) bool {
-		return w.Labels[ManagedLabel] == value || s.given[w.String()] == value
-	}); n++ {
-		value = fmt.Sprintf("%s-%d", mark, n)
-	}
-	return value
+	return firstFree(mark, func(value string) bool {
+		return slices.ContainsFunc(workloads, func(w Workload) bool { return w.Labels[ManagedLabel] == value || s.given[w.String()] == value })
+	})
 }
 
 // give plans ManagedLabel for the workloads that have no planned value yet, and returns the values of all of them.
 func (s *selection) give(mark string, workloads []Workload) []string {
-	var values []string
+	values := sets.New[string]()
 	for _, w := range workloads {
-		value, given := s.given[w.String()]
-		if !given {
-			value = mark
+		if !has(s.given, w.String()) {
 			s.given[w.String()] = mark
 			command := fmt.Sprintf("kubectl label %s -n %s %s=%s", w, s.namespace, ManagedLabel, mark)
 			if old, labelled := w.Labels[ManagedLabel]; labelled && old != mark {
@@ -106,8 +99,7 @@ func (s *selection) give(mark string, workloads []Workload) []string {
 			}
 			s.commands = append(s.commands, command)
 		}
-		values = append(values, value)
+		values.Insert(s.given[w.String()])
 	}
-	slices.Sort(values)
-	return slices.Compact(values)
+	return sets.List(values)
 }

@@ -26,7 +26,7 @@ func Consumed(spec *corev1.PodSpec) []deps.Source {
 	}
 	for i := range spec.Volumes {
 		if driver := spec.Volumes[i].CSI; driver != nil && driver.VolumeAttributes["secretProviderClass"] != "" {
-			consumed = append(consumed, deps.Source{Kind: SecretProviderClass, Name: driver.VolumeAttributes["secretProviderClass"]})
+			consumed = append(consumed, deps.Source{Kind: v1alpha1.SecretProviderClass, Name: driver.VolumeAttributes["secretProviderClass"]})
 		}
 	}
 	return consumed

@@ -145,7 +145,7 @@ func (p place) effect(w Workload, r *Reloader, asks foreign.Triggers) effect {
 		seen, known := p.sources[source]
 		fires := asks.Fires(source, !known || seen.Annotations[r.Match] == "true")
 		switch {
-		case source.Kind == SecretProviderClass:
+		case source.Kind == v1alpha1.SecretProviderClass:
 			if fires {
 				e.classes = append(e.classes, source.Name)
 			}
@@ -159,7 +159,7 @@ func (p place) effect(w Workload, r *Reloader, asks foreign.Triggers) effect {
 	for kind, one := range asks {
 		for _, named := range one.Named() {
 			beyond := p.unconsumed(w, r, kind, named)
-			if kind == SecretProviderClass {
+			if kind == v1alpha1.SecretProviderClass {
 				e.classes = append(e.classes, beyond...)
 				continue
 			}

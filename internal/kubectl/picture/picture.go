@@ -54,15 +54,10 @@ func (d *Drawing) Text(x, y float64, class, text string) {
 	fmt.Fprintf(&d.body, "<text x=\"%.1f\" y=\"%.1f\"%s>%s</text>\n", x, y, classed(class), escape(text))
 }
 
-// Box is a rectangle.
-type Box struct {
-	X, Y, Width, Height float64
-}
-
 // Bar draws a rectangle with a tooltip.
-func (d *Drawing) Bar(box Box, class, tip string) {
+func (d *Drawing) Bar(x, y, width, height float64, class, tip string) {
 	fmt.Fprintf(&d.body, "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" rx=\"2\"%s>%s</rect>\n",
-		box.X, box.Y, max(box.Width, 1), box.Height, classed(class), tooltip(tip))
+		x, y, max(width, 1), height, classed(class), tooltip(tip))
 }
 
 // classed is the attribute that says how something looks.
@@ -160,21 +155,21 @@ func (p Page) WriteHTML(out io.Writer) error {
 		"<title>%s</title>\n<style>%s%s</style>\n</head>\n<body>\n<h1>%s</h1>\n<p>%s</p>\n<div class=\"scroll\">\n%s</div>\n",
 		escape(p.Title), style, pageStyle, escape(p.Title), escape(p.Intro), p.Drawing.inline(""))
 	if len(p.Rows) > 0 {
-		page.WriteString("<div class=\"scroll\">\n<table>\n<thead><tr>")
-		for _, head := range p.Head {
-			fmt.Fprintf(&page, "<th>%s</th>", escape(head))
-		}
-		page.WriteString("</tr></thead>\n<tbody>\n")
+		page.WriteString("<div class=\"scroll\">\n<table>\n<thead>" + tableRow("th", p.Head) + "</thead>\n<tbody>\n")
 		for _, row := range p.Rows {
-			page.WriteString("<tr>")
-			for _, cell := range row {
-				fmt.Fprintf(&page, "<td>%s</td>", escape(cell))
-			}
-			page.WriteString("</tr>\n")
+			page.WriteString(tableRow("td", row) + "\n")
 		}
 		page.WriteString("</tbody>\n</table>\n</div>\n")
 	}
 	page.WriteString("</body>\n</html>\n")
 	_, err := io.WriteString(out, page.String())
 	return err
+}
+
+func tableRow(tag string, cells []string) string {
+	var row strings.Builder
+	for _, cell := range cells {
+		fmt.Fprintf(&row, "<%s>%s</%[1]s>", tag, escape(cell))
+	}
+	return "<tr>" + row.String() + "</tr>"
 }

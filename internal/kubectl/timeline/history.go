@@ -52,7 +52,7 @@ func (l *Lane) addHistory(history []v1alpha1.RestartRecord, now time.Time) {
 }
 
 func restartOf(record *v1alpha1.RestartRecord, now time.Time) []Item {
-	rollout := Item{Kind: Rollout, From: record.StartedAt.Time, To: &now, Going: true, Text: "the Pods are being replaced"}
+	rollout := rollingSince(record.StartedAt.Time, now)
 	if record.EndedAt != nil {
 		rollout.To, rollout.Going = &record.EndedAt.Time, false
 	}

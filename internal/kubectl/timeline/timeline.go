@@ -61,14 +61,13 @@ const near = 10 * time.Second
 // Of makes the timeline of requests and events since an instant.
 func Of(requests []v1alpha1.KickRequest, events []eventsv1.Event, from, now time.Time) Timeline {
 	t := Timeline{From: from, Now: now, Lanes: []Lane{}}
-	byRequest := eventsByRequest(requests, events)
 	for i := range requests {
 		r := &requests[i]
 		lane := Lane{
 			Namespace: r.Namespace, Workload: strings.ToLower(string(r.Spec.TargetRef.Kind)) + "/" + r.Spec.TargetRef.Name,
 		}
 		lane.changes(&r.Status)
-		lane.addEvents(byRequest[i], now)
+		lane.addEvents(eventsOf(r, events), now)
 		lane.addStatus(r, now)
 		lane.end(&r.Status)
 		lane.addHistory(r.Status.History, now)
@@ -87,23 +86,19 @@ func Of(requests []v1alpha1.KickRequest, events []eventsv1.Event, from, now time
 	return t
 }
 
-// eventsByRequest finds the events of each request, which regard it or its workload.
-func eventsByRequest(requests []v1alpha1.KickRequest, events []eventsv1.Event) [][]eventsv1.Event {
-	byRequest := make([][]eventsv1.Event, len(requests))
-	for i := range requests {
-		r := &requests[i]
-		for _, event := range events {
-			regarding := event.Regarding
-			ofRequest := regarding.Kind == "KickRequest" && regarding.Name == r.Name && regarding.UID == r.UID
-			ofWorkload := regarding.Kind == string(r.Spec.TargetRef.Kind) && regarding.Name == r.Spec.TargetRef.Name &&
-				regarding.UID == r.Spec.TargetRef.UID
-			if event.Namespace == r.Namespace && (ofRequest || ofWorkload) {
-				byRequest[i] = append(byRequest[i], event)
-			}
+// eventsOf finds the events that regard a request or its workload, in order.
+func eventsOf(r *v1alpha1.KickRequest, events []eventsv1.Event) (found []eventsv1.Event) {
+	for _, event := range events {
+		regarding, target := event.Regarding, r.Spec.TargetRef
+		ofRequest := regarding.Kind == "KickRequest" && regarding.Name == r.Name && regarding.UID == r.UID
+		ofWorkload := regarding.Kind == string(target.Kind) && regarding.Name == target.Name && regarding.UID == target.UID
+		regards := ofRequest || ofWorkload
+		if regards && event.Namespace == r.Namespace {
+			found = append(found, event)
 		}
-		slices.SortStableFunc(byRequest[i], func(a, b eventsv1.Event) int { return instantOf(a).Compare(instantOf(b)) })
 	}
-	return byRequest
+	slices.SortStableFunc(found, func(a, b eventsv1.Event) int { return instantOf(a).Compare(instantOf(b)) })
+	return found
 }
 
 func instantOf(event eventsv1.Event) time.Time {
@@ -113,38 +108,37 @@ func instantOf(event eventsv1.Event) time.Time {
 	return event.CreationTimestamp.Time
 }
 
-// ownReasons holds the reasons of KICK's events. The timeline ignores events of the workload controllers.
-var ownReasons = map[string]bool{
-	report.EventKicked: true, report.EventKickSucceeded: true, report.EventKickNotNeeded: true, report.EventKickWaiting: true,
-	report.EventKickFailed: true, report.EventKickBlocked: true, report.EventStampRemoved: true,
+// kindOfEvent has the reasons of KICK's events. The timeline ignores events of the workload controllers.
+var kindOfEvent = map[string]Kind{
+	report.EventKickWaiting: Wait, report.EventKickBlocked: Wait,
+	report.EventKicked:        Stamp,
+	report.EventKickSucceeded: Done, report.EventKickNotNeeded: Done,
+	report.EventKickFailed: Failed, report.EventStampRemoved: Failed,
 }
 
 // addEvents adds an item for each event. Each event also ends the wait or rollout before it.
 func (l *Lane) addEvents(events []eventsv1.Event, now time.Time) {
-	open := -1 // the item that still lasts
 	for _, event := range events {
-		if !ownReasons[event.Reason] {
+		item := Item{Kind: kindOfEvent[event.Reason], From: instantOf(event), Text: event.Note}
+		if item.Kind == "" {
 			continue
 		}
-		at := instantOf(event)
-		if open >= 0 {
-			l.Items[open].To, l.Items[open].Going, open = &at, false, -1
+		if last := len(l.Items) - 1; last >= 0 && l.Items[last].Going {
+			l.Items[last].To, l.Items[last].Going = &item.From, false
 		}
-		switch event.Reason {
-		case report.EventKickWaiting, report.EventKickBlocked:
-			l.Items = append(l.Items, Item{Kind: Wait, From: at, To: &now, Going: true, Text: event.Note})
-			open = len(l.Items) - 1
-		case report.EventKicked:
-			l.Items = append(l.Items,
-				Item{Kind: Stamp, From: at, Text: event.Note},
-				Item{Kind: Rollout, From: at, To: &now, Going: true, Text: "the Pods are being replaced"})
-			open = len(l.Items) - 1
-		case report.EventKickSucceeded, report.EventKickNotNeeded:
-			l.Items = append(l.Items, Item{Kind: Done, From: at, Text: event.Note})
-		case report.EventKickFailed, report.EventStampRemoved:
-			l.Items = append(l.Items, Item{Kind: Failed, From: at, Text: event.Note})
+		if item.Kind == Wait {
+			item.To, item.Going = &now, true
+		}
+		l.Items = append(l.Items, item)
+		if item.Kind == Stamp {
+			l.Items = append(l.Items, rollingSince(item.From, now))
 		}
 	}
+}
+
+// rollingSince is a rollout that has not ended.
+func rollingSince(from, now time.Time) Item {
+	return Item{Kind: Rollout, From: from, To: &now, Going: true, Text: "the Pods are being replaced"}
 }
 
 // addStatus adds the items that the request shows and the events lack.
@@ -165,12 +159,12 @@ func (l *Lane) addStatus(r *v1alpha1.KickRequest, now time.Time) {
 	}
 }
 
+// changes begins a lane with the changes that the request knows, each once.
 func (l *Lane) changes(status *v1alpha1.KickRequestStatus) {
 	all := slices.Concat(status.Causes, pastCauses(status))
 	if status.CurrentRollout != nil {
 		all = append(all, status.CurrentRollout.Covers...)
 	}
-	var known []Item
 	for _, change := range all {
 		item := Item{Kind: Change, From: change.ChangedAt.Time, Text: string(change.Kind) + "/" + change.Name}
 		if change.Kind == v1alpha1.Manual {
@@ -180,11 +174,10 @@ func (l *Lane) changes(status *v1alpha1.KickRequestStatus) {
 			item.Text += " (" + strings.Join(change.Keys, ", ") + ")"
 		}
 		same := func(other Item) bool { return other.From.Equal(item.From) && unkeyed(other.Text) == unkeyed(item.Text) }
-		if !slices.ContainsFunc(known, same) {
-			known = append(known, item)
+		if !slices.ContainsFunc(l.Items, same) {
+			l.Items = append(l.Items, item)
 		}
 	}
-	l.Items = append(l.Items, known...)
 }
 
 // unkeyed is the text of a change without the keys of its source, which requests do not always keep.
@@ -226,7 +219,7 @@ func (l *Lane) restart(status *v1alpha1.KickRequestStatus, current *v1alpha1.Rol
 	case status.Phase.Terminal() && status.CompletedAt != nil:
 		rollout.To = &status.CompletedAt.Time
 	case stored.Restarting(status):
-		rollout.To, rollout.Going, rollout.Text = &now, true, "the Pods are being replaced"
+		rollout = rollingSince(at, now)
 	default:
 		return // The request does not record when the rollout ended.
 	}
@@ -247,9 +240,7 @@ func (l *Lane) complete(status *v1alpha1.KickRequestStatus, text string) {
 func (l *Lane) end(status *v1alpha1.KickRequestStatus) {
 	var ends []time.Time // of waits and rollouts
 	if current := status.CurrentRollout; current != nil {
-		if at, err := time.Parse(time.RFC3339Nano, current.Stamp); err == nil {
-			ends = append(ends, at)
-		}
+		ends = append(ends, stored.TimeOf(current.Stamp))
 		if current.ReplacedAt != nil {
 			ends = append(ends, current.ReplacedAt.Time)
 		}
@@ -265,11 +256,8 @@ func (l *Lane) end(status *v1alpha1.KickRequestStatus) {
 			continue
 		}
 		item.Going, item.To = false, &item.From // The end is unknown, unless one of the recorded ends fits.
-		for _, at := range ends {
-			if at.After(item.From.Add(near)) {
-				item.To = &at
-				break
-			}
+		if fits := slices.IndexFunc(ends, item.From.Add(near).Before); fits >= 0 {
+			item.To = &ends[fits]
 		}
 	}
 }

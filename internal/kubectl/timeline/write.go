@@ -83,13 +83,13 @@ func (t Timeline) left() float64 {
 	return left
 }
 
-func (t Timeline) title() string { return "What KICK did, and why" }
+const title = "What KICK did, and why"
 
 func (t Timeline) drawing() *picture.Drawing {
 	below := top + float64(len(t.Lanes))*row
 	instants := t.instants()
 	a := newAxis(instants, t.left())
-	d := picture.New(int(a.left+a.width+right), int(below+legend), t.title())
+	d := picture.New(int(a.left+a.width+right), int(below+legend), title)
 	first, last := instants[0].UTC(), instants[len(instants)-1].UTC()
 	d.Text(a.left+a.width, 26, "muted end", fmt.Sprintf("%s to %s UTC", first.Format(instantFormat), last.Format(instantFormat)))
 	a.drawTicks(d, below)
@@ -105,7 +105,7 @@ func (t Timeline) drawing() *picture.Drawing {
 func (l Lane) draw(d *picture.Drawing, a axis, y float64) {
 	d.Text(edge, y+20, "", picture.Shorten(l.Workload, longestName))
 	d.Text(edge, y+34, "muted", picture.Shorten(l.Namespace, longestName))
-	d.Bar(picture.Box{X: a.left, Y: y + 16, Width: a.width, Height: 12}, "plain", "")
+	d.Bar(a.left, y+16, a.width, 12, "plain", "")
 	for _, last := range []bool{true, false} { // Bars come first, so that instants are drawn on top.
 		for _, item := range l.Items {
 			if (item.To != nil) == last {
@@ -120,9 +120,9 @@ func (i Item) draw(d *picture.Drawing, a axis, y float64) {
 	x := a.x(i.From)
 	switch i.Kind {
 	case Wait:
-		d.Bar(picture.Box{X: x, Y: y - 6, Width: a.x(*i.To) - x, Height: 12}, "wait", tip+" ("+i.length()+")")
+		d.Bar(x, y-6, a.x(*i.To)-x, 12, "wait", tip+" ("+i.length()+")")
 	case Rollout:
-		d.Bar(picture.Box{X: x, Y: y - 6, Width: a.x(*i.To) - x, Height: 12}, "roll", tip+" ("+i.length()+")")
+		d.Bar(x, y-6, a.x(*i.To)-x, 12, "roll", tip+" ("+i.length()+")")
 	case Change:
 		d.Diamond(x, y, 7, "change", tip)
 	case Stamp:
@@ -144,9 +144,9 @@ func drawLegend(d *picture.Drawing, a axis, y float64) {
 		x += 36 + 6.2*float64(len(label))
 	}
 	next("change", func() { d.Diamond(x+6, y-4, 6, "change", "") })
-	next("wait", func() { d.Bar(picture.Box{X: x, Y: y - 9, Width: 14, Height: 10}, "wait", "") })
+	next("wait", func() { d.Bar(x, y-9, 14, 10, "wait", "") })
 	next("restart", func() { d.Flag(x+6, y+1, 11, "stamp", "") })
-	next("rollout", func() { d.Bar(picture.Box{X: x, Y: y - 9, Width: 14, Height: 10}, "roll", "") })
+	next("rollout", func() { d.Bar(x, y-9, 14, 10, "roll", "") })
 	next("done", func() { d.Circle(x+6, y-4, 5, "good", "") })
 	next("failed", func() { d.Circle(x+6, y-4, 5, "bad", "") })
 	next("schedule opens", func() { d.Diamond(x+6, y-4, 5, "open", "") })
@@ -162,7 +162,7 @@ func (t Timeline) WriteSVG(out io.Writer) error { return t.drawing().WriteSVG(ou
 // WriteHTML writes the timeline as a page.
 func (t Timeline) WriteHTML(out io.Writer) error {
 	page := picture.Page{
-		Title:   t.title(),
+		Title:   title,
 		Intro:   "Requests keep the last ten restarts of each workload, and events about the last hour. Times are UTC.",
 		Drawing: t.drawing(), Head: []string{"Namespace", "Workload", "When", "What", "For", "Why"},
 	}
