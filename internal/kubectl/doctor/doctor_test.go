@@ -182,11 +182,10 @@ func (h *fakeCluster) get(
 	if !ok {
 		return c.Get(ctx, key, object, options...)
 	}
-	crds := shape.CRDs()
-	var err error
-	for i := range crds {
-		if crds[i].Name == key.Name {
-			found.Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(&crds[i])
+	for _, crd := range shape.CRDs() {
+		if crd.Name == key.Name {
+			var err error
+			found.Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(&crd)
 			if h.crd != nil {
 				h.crd(found)
 			}
