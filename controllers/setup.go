@@ -137,14 +137,11 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	departures := departure.NewWatcher(metadataClient, clock.RealClock{})
 	mounts := csi.NewCache(optionalKinds, options.WatchNamespaces, options.Clock.Now)
 	argoRollouts := rollouts.NewCache(optionalKinds, options.WatchNamespaces)
-	c, err := New(Cluster{
+	c := New(Cluster{
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, Departures: departures,
 		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{},
 		Mounts: mounts, Rollouts: argoRollouts,
 	}, options)
-	if err != nil {
-		return err
-	}
 	mounts.Wanted = func(ctx context.Context) (bool, error) { return c.policies.Ask(ctx, "", feature.SecretsStoreCSI) }
 	mounts.Changed = c.wakeMounting
 	mounts.Turned = c.policies.Show(feature.SecretsStoreCSI, mounts.Availability)
@@ -162,11 +159,8 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 }
 
 // New connects the controllers to a cluster and to each other. It starts nothing.
-func New(cluster Cluster, options Options) (*Controllers, error) {
-	counters, err := report.NewMetrics(cluster.Registry)
-	if err != nil {
-		return nil, fmt.Errorf("register the metrics: %w", err)
-	}
+func New(cluster Cluster, options Options) *Controllers {
+	counters := report.NewMetrics(cluster.Registry)
 	now, recorder := options.Clock.Now, &report.Events{Recorder: cluster.Recorder}
 	store := ledger.NewStore(cluster.Live, cluster.Client, options.Namespace)
 	scopes := &facts.Scopes{
@@ -198,10 +192,7 @@ func New(cluster Cluster, options Options) (*Controllers, error) {
 		Client: cluster.Client, Sources: scopes.Sources, Permitted: options.Notifying, Metrics: counters, Events: recorder, Now: now,
 	})
 	c.Changes, c.Restarts, c.Policies, c.Notifications = observer.Loop(), c.restarts.Loop(), c.policies.Loop(), notifier.Loop()
-	store.Written, store.WriteFailed, store.Undecided = counters.LedgerWritten, counters.LedgerWriteFailed, observer.Overtaken
-	err = report.RegisterCensus(cluster.Registry, func() (report.Census, error) { return census(scopes, store, now()) })
-	if err != nil {
-		return nil, fmt.Errorf("register the census: %w", err)
-	}
-	return c, nil
+	store.Written, store.WriteFailed, store.Undecided = counters.LedgerWrites.Inc, counters.LedgerErrors.Inc, observer.Overtaken
+	report.RegisterCensus(cluster.Registry, func() (report.Census, error) { return census(scopes, store, now()) })
+	return c
 }

@@ -144,12 +144,10 @@ func (s *shop) lead(limit int) {
 		},
 	})
 	s.registry, s.recorder = prometheus.NewRegistry(), events.NewFakeRecorder(100)
-	var err error
 	cluster := Cluster{Client: c, Live: c, Budgets: budget.Reader{Client: c}, Recorder: s.recorder, Registry: s.registry, Clock: s.clock}
-	s.Controllers, err = New(cluster, Options{
+	s.Controllers = New(cluster, Options{
 		Namespace: "kick-system", Sources: c, RequestTTL: time.Hour, Workers: 1, MaxConcurrentRestarts: limit, Clock: servertime.New(s.clock),
 	})
-	s.must(err)
 	s.must(s.Ledger.Load(s.t.Context()))
 }
 

@@ -3,6 +3,7 @@ package webhooks
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -212,7 +213,7 @@ func atGitOps(a advised) []string {
 		v1alpha1.ProviderFlux:   {gitops.KustomizationLabel, gitops.HelmReleaseLabel},
 	}
 	var advice []string
-	for _, provider := range []v1alpha1.GitOpsProvider{v1alpha1.ProviderArgoCD, v1alpha1.ProviderFlux} {
+	for _, provider := range slices.Sorted(maps.Keys(marks)) {
 		var deployed []string
 		for _, workload := range a.selected {
 			if slices.ContainsFunc(marks[provider], workload.carries) {

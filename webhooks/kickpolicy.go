@@ -42,7 +42,7 @@ func policyHandler(scheme *runtime.Scheme, scopes *facts.Scopes, clock Clock) ad
 // ValidateCreate implements admission.Validator.
 func (v *policyValidator[P]) ValidateCreate(ctx context.Context, created P) (admission.Warnings, error) {
 	if faults := append(ValidateKickPolicy(created), v.surplus(ctx, created)...); len(faults) > 0 {
-		return nil, invalidPolicy(created, faults)
+		return nil, invalid(created.PolicyKind(), created.GetName(), faults)
 	}
 	return Advice(ctx, v.scopes, v.clock, created), nil
 }
@@ -72,7 +72,7 @@ func (v *policyValidator[P]) surplus(ctx context.Context, created P) field.Error
 // down does not block labels, finalizers or corrections.
 func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P) (admission.Warnings, error) {
 	if faults := ValidateKickPolicy(updated); len(faults) > 0 {
-		return nil, invalidPolicy(updated, addedFaults(ValidateKickPolicy(old), faults))
+		return nil, invalid(updated.PolicyKind(), updated.GetName(), addedFaults(ValidateKickPolicy(old), faults))
 	}
 	return Advice(ctx, v.scopes, v.clock, updated), nil
 }
@@ -112,10 +112,6 @@ func withoutIndexes(fault *field.Error) string {
 	unplaced := *fault
 	unplaced.Field = index.ReplaceAllString(fault.Field, "[]")
 	return unplaced.Error()
-}
-
-func invalidPolicy(object v1alpha1.Policy, faults field.ErrorList) error {
-	return invalid(object.PolicyKind(), object.GetName(), faults)
 }
 
 // invalid is the error that names all faults of an object, nil if there are none.

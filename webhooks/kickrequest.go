@@ -1,13 +1,15 @@
 package webhooks
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
+	authenticationv1 "k8s.io/api/authentication/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
@@ -43,55 +45,22 @@ type kickRequestValidator struct {
 
 // ValidateCreate implements admission.Validator.
 func (v *kickRequestValidator) ValidateCreate(ctx context.Context, created *v1alpha1.KickRequest) (admission.Warnings, error) {
-	faults, err := v.validateWriter(ctx, &v1alpha1.KickRequest{}, created)
-	if err != nil {
-		return nil, err
-	}
-	return nil, v.validate(ctx, nil, created, append(validateName(created), faults...))
+	w := v.writeOf(ctx, &v1alpha1.KickRequest{}, created)
+	return nil, w.result(slices.Concat(validateName(created), w.metadataFaults(ctx), w.proceedFaults(ctx), w.restartFaults(ctx)))
 }
 
 // ValidateUpdate implements admission.Validator. It checks only the fields that the update changes.
 func (v *kickRequestValidator) ValidateUpdate(ctx context.Context, old, updated *v1alpha1.KickRequest) (admission.Warnings, error) {
-	faults, err := v.validateWriter(ctx, old, updated)
-	if err != nil {
-		return nil, err
-	}
+	w := v.writeOf(ctx, old, updated)
+	faults := append(w.metadataFaults(ctx), w.proceedFaults(ctx)...)
 	if updated.Spec.TargetRef != old.Spec.TargetRef {
 		faults = append(faults, field.Forbidden(targetPath,
 			"is immutable: there is one request per workload, and another workload has another request"))
 	}
-	if updated.Spec.Manual == nil || equality.Semantic.DeepEqual(old.Spec.Manual, updated.Spec.Manual) {
-		return nil, invalid("KickRequest", updated.Name, faults)
+	if updated.Spec.Manual != nil && !equality.Semantic.DeepEqual(old.Spec.Manual, updated.Spec.Manual) {
+		faults = append(faults, w.restartFaults(ctx)...)
 	}
-	return nil, v.validate(ctx, old.Spec.Manual, updated, faults)
-}
-
-// validateWriter checks the parts of a request that depend on nothing but who writes them.
-func (v *kickRequestValidator) validateWriter(ctx context.Context, old, judged *v1alpha1.KickRequest) (field.ErrorList, error) {
-	metadataFaults, err := v.validateMetadata(ctx, old, judged)
-	if err != nil {
-		return nil, apierrors.NewInternalError(err)
-	}
-	proceedFaults, err := v.validateProceed(ctx, old.Spec.Proceed, judged)
-	return append(metadataFaults, proceedFaults...), err
-}
-
-// validate checks the target and the manual restart, and reports their faults after the given ones.
-func (v *kickRequestValidator) validate(
-	ctx context.Context, old *v1alpha1.ManualRestart, judged *v1alpha1.KickRequest, faults field.ErrorList,
-) error {
-	targetFaults, err := v.validateTarget(ctx, judged)
-	if err != nil {
-		return apierrors.NewInternalError(err) // Any other error would count as a verdict.
-	}
-	if len(targetFaults) > 0 && judged.Labels[restoredLabel] != "" { // KICK discards a request of an earlier workload unread.
-		return invalid("KickRequest", judged.Name, faults)
-	}
-	manualFaults, err := v.validateManual(ctx, old, judged)
-	if err != nil {
-		return apierrors.NewInternalError(err)
-	}
-	return invalid("KickRequest", judged.Name, slices.Concat(faults, targetFaults, manualFaults))
+	return nil, w.result(faults)
 }
 
 // ValidateDelete implements admission.Validator. It allows every deletion.
@@ -99,47 +68,60 @@ func (*kickRequestValidator) ValidateDelete(context.Context, *v1alpha1.KickReque
 	return nil, nil
 }
 
-// validateTarget compares the target with the workload of that name.
-func (v *kickRequestValidator) validateTarget(ctx context.Context, judged *v1alpha1.KickRequest) (field.ErrorList, error) {
-	target := judged.Spec.TargetRef
-	key := workload.Key{Namespace: judged.Namespace, Kind: target.Kind, Name: target.Name}
-	if !workload.Known(target.Kind) {
-		return field.ErrorList{field.NotSupported(targetPath.Child("kind"), target.Kind, workload.Kinds())}, nil
-	}
-	if version := target.Kind.GroupVersion().String(); target.APIVersion != version {
-		return field.ErrorList{field.NotSupported(targetPath.Child("apiVersion"), target.APIVersion, []string{version})}, nil
-	}
-	found, err := v.workloads.Read(ctx, key)
-	if err != nil {
-		return nil, err
-	}
-	if found == nil {
-		return validateTargetUID(target, ""), nil
-	}
-	return validateTargetUID(target, found.UID()), nil
+// requestWrite is one write of a request while it is checked.
+type requestWrite struct {
+	*kickRequestValidator
+	old, updated *v1alpha1.KickRequest
+	writer       authenticationv1.UserInfo
+	// own is true if KICK is the writer.
+	own, dryRun bool
+	// err is the first failure to read a fact. It takes the place of the faults.
+	err error
 }
 
-// validateManual checks a new or changed manual restart.
-func (v *kickRequestValidator) validateManual(
-	ctx context.Context, old *v1alpha1.ManualRestart, judged *v1alpha1.KickRequest,
-) (field.ErrorList, error) {
-	asked := judged.Spec.Manual
+func (v *kickRequestValidator) writeOf(ctx context.Context, old, updated *v1alpha1.KickRequest) *requestWrite {
 	request, err := admission.RequestFromContext(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("find out who writes: %w", err)
+	return &requestWrite{
+		kickRequestValidator: v, old: old, updated: updated, writer: request.UserInfo, err: err,
+		own: v.account != "" && request.UserInfo.Username == v.account, dryRun: ptr.Deref(request.DryRun, false),
 	}
-	writer := request.UserInfo
-	if asked == nil || v.account != "" && writer.Username == v.account {
-		return nil, nil
+}
+
+func (w *requestWrite) result(faults field.ErrorList) error {
+	if w.err != nil {
+		return apierrors.NewInternalError(w.err) // Any other error would count as a verdict.
 	}
-	may := true
-	if asked.Override {
-		if may, err = v.may(ctx, writer, verbOverride, judged); err != nil {
-			return nil, err
-		}
+	return invalid("KickRequest", w.updated.Name, faults)
+}
+
+// restartFaults checks the target and the manual restart.
+func (w *requestWrite) restartFaults(ctx context.Context) field.ErrorList {
+	faults, asked := w.targetFaults(ctx), w.updated.Spec.Manual
+	if len(faults) > 0 && w.updated.Labels[restoredLabel] != "" {
+		return nil // KICK discards a request of an earlier workload unread.
 	}
-	clusterFaults, err := v.validateClusterOverride(ctx, writer, manualPath, asked.Override, asked.ClusterOverride)
-	return append(validateManual(manualInput{
-		old: old, asked: *asked, writer: writer.Username, mayOverride: may, now: v.clock.Now(),
-	}), clusterFaults...), err
+	if asked == nil || w.own {
+		return faults
+	}
+	manual := manualInput{
+		old: w.old.Spec.Manual, asked: *asked, writer: w.writer.Username, now: w.clock.Now(),
+		mayOverride: asked.Override && w.may(ctx, verbOverride),
+	}
+	return slices.Concat(faults, validateManual(manual), w.clusterOverrideFaults(ctx, manualPath, asked.Override, asked.ClusterOverride))
+}
+
+// targetFaults compares the target with the workload of that name.
+func (w *requestWrite) targetFaults(ctx context.Context) field.ErrorList {
+	target := w.updated.Spec.TargetRef
+	if !workload.Known(target.Kind) {
+		return field.ErrorList{field.NotSupported(targetPath.Child("kind"), target.Kind, workload.Kinds())}
+	}
+	if version := target.Kind.GroupVersion().String(); target.APIVersion != version {
+		return field.ErrorList{field.NotSupported(targetPath.Child("apiVersion"), target.APIVersion, []string{version})}
+	}
+	found, err := w.workloads.Read(ctx, workload.Key{Namespace: w.updated.Namespace, Kind: target.Kind, Name: target.Name})
+	if w.err = cmp.Or(w.err, err); found == nil {
+		return validateTargetUID(target, "")
+	}
+	return validateTargetUID(target, found.UID())
 }

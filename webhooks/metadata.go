@@ -10,25 +10,18 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
 
-// validateMetadata keeps users who may only ask for restarts to the spec. Owners and labels can have a request deleted, finalizers keep
+// metadataFaults keeps users who may only ask for restarts to the spec. Owners and labels can have a request deleted, finalizers keep
 // it for ever, and annotations say which messages and redirected restarts are done.
-func (v *kickRequestValidator) validateMetadata(ctx context.Context, old, judged *v1alpha1.KickRequest) (field.ErrorList, error) {
-	request, err := admission.RequestFromContext(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("find out who writes: %w", err)
+func (w *requestWrite) metadataFaults(ctx context.Context) (faults field.ErrorList) {
+	if w.own {
+		return nil
 	}
-	writer := request.UserInfo
-	if v.account != "" && writer.Username == v.account {
-		return nil, nil
-	}
-	var faults field.ErrorList
+	old, judged := w.old, w.updated
 	for _, part := range []struct {
 		name, verb string
 		harmless   bool
@@ -36,21 +29,15 @@ func (v *kickRequestValidator) validateMetadata(ctx context.Context, old, judged
 		{"ownerReferences", "delete", ownersHarmless(old, judged)},
 		{"finalizers", "update", slices.Equal(old.Finalizers, judged.Finalizers)},
 		{"labels", "update", labelsHarmless(old.Labels, judged.Labels)},
-		{"annotations", "update", annotationsHarmless(old.Annotations, judged.Annotations, ptr.Deref(request.DryRun, false))},
+		{"annotations", "update", annotationsHarmless(old.Annotations, judged.Annotations, w.dryRun)},
 	} {
-		if part.harmless {
-			continue
-		}
-		switch may, err := v.may(ctx, writer, part.verb, judged); {
-		case err != nil:
-			return nil, err
-		case !may:
+		if !part.harmless && !w.may(ctx, part.verb) {
 			faults = append(faults, field.Forbidden(field.NewPath("metadata", part.name), fmt.Sprintf(
 				"user %q has no right to %s kickrequests.%s in this namespace; to ask for a restart, write only spec.manual",
-				writer.Username, part.verb, v1alpha1.GroupVersion.Group)))
+				w.writer.Username, part.verb, v1alpha1.GroupVersion.Group)))
 		}
 	}
-	return faults, nil
+	return faults
 }
 
 // ownersHarmless also accepts the one owner that KICK itself gives a request.

@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -14,44 +15,41 @@ import (
 )
 
 // may asks the API server whether the writer has a right to this request.
-func (v *kickRequestValidator) may(
-	ctx context.Context, writer authenticationv1.UserInfo, verb string, judged *v1alpha1.KickRequest,
-) (bool, error) {
+func (w *requestWrite) may(ctx context.Context, verb string) bool {
 	review := &authorizationv1.LocalSubjectAccessReview{
-		ObjectMeta: metav1.ObjectMeta{Namespace: judged.Namespace},
-		Spec: reviewOf(writer, authorizationv1.ResourceAttributes{
-			Resource: "kickrequests", Verb: verb, Namespace: judged.Namespace, Name: judged.Name,
+		ObjectMeta: metav1.ObjectMeta{Namespace: w.updated.Namespace},
+		Spec: reviewOf(w.writer, authorizationv1.ResourceAttributes{
+			Resource: "kickrequests", Verb: verb, Namespace: w.updated.Namespace, Name: w.updated.Name,
 		}),
 	}
-	if err := v.reviews.Create(ctx, review); err != nil {
-		return false, fmt.Errorf("ask whether %s may %s request %s: %w", writer.Username, verb, client.ObjectKeyFromObject(judged), err)
+	if err := w.reviews.Create(ctx, review); err != nil {
+		name := client.ObjectKeyFromObject(w.updated)
+		w.err = cmp.Or(w.err, fmt.Errorf("ask whether %s may %s request %s: %w", w.writer.Username, verb, name, err))
 	}
-	return review.Status.Allowed, nil
+	return review.Status.Allowed
 }
 
-// validateClusterOverride checks the right to override cluster policies. The review names no namespace, so no RoleBinding counts.
-func (v *kickRequestValidator) validateClusterOverride(
-	ctx context.Context, writer authenticationv1.UserInfo, parent *field.Path, override, clusterOverride bool,
-) (field.ErrorList, error) {
+// clusterOverrideFaults checks the right to override cluster policies. The review names no namespace, so no RoleBinding counts.
+func (w *requestWrite) clusterOverrideFaults(ctx context.Context, parent *field.Path, override, clusterOverride bool) field.ErrorList {
 	path := parent.Child("clusterOverride")
 	switch {
 	case !clusterOverride:
-		return nil, nil
+		return nil
 	case !override:
-		return field.ErrorList{field.Invalid(path, true, "extends an override: set override too")}, nil
+		return field.ErrorList{field.Invalid(path, true, "extends an override: set override too")}
 	}
 	review := &authorizationv1.SubjectAccessReview{
-		Spec: reviewOf(writer, authorizationv1.ResourceAttributes{Resource: "clusterkickpolicies", Verb: verbOverride}),
+		Spec: reviewOf(w.writer, authorizationv1.ResourceAttributes{Resource: "clusterkickpolicies", Verb: verbOverride}),
 	}
-	if err := v.reviews.Create(ctx, review); err != nil {
-		return nil, fmt.Errorf("ask whether %s may override cluster policies: %w", writer.Username, err)
+	if err := w.reviews.Create(ctx, review); err != nil {
+		w.err = cmp.Or(w.err, fmt.Errorf("ask whether %s may override cluster policies: %w", w.writer.Username, err))
 	}
 	if review.Status.Allowed {
-		return nil, nil
+		return nil
 	}
 	return field.ErrorList{field.Forbidden(path, fmt.Sprintf(
 		"user %q has no right to %s clusterkickpolicies.%s; only a ClusterRoleBinding gives it",
-		writer.Username, verbOverride, v1alpha1.GroupVersion.Group))}, nil
+		w.writer.Username, verbOverride, v1alpha1.GroupVersion.Group))}
 }
 
 // reviewOf holds everything that an authorizer may use.

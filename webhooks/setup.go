@@ -4,7 +4,6 @@ package webhooks
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -52,11 +51,8 @@ func (o Options) account() string {
 }
 
 // SetupWithManager adds the webhooks to the manager's webhook server.
-func SetupWithManager(mgr ctrl.Manager, options Options) error {
-	counts, err := report.NewAdmission(metrics.Registry)
-	if err != nil {
-		return fmt.Errorf("register the metrics: %w", err)
-	}
+func SetupWithManager(mgr ctrl.Manager, options Options) {
+	counts := report.NewAdmission(metrics.Registry)
 	workloads := &workload.Client{Cache: options.Workloads, Live: &sparingReader{Reader: mgr.GetAPIReader(), clock: clock.RealClock{}}}
 	scopes := &facts.Scopes{Cache: mgr.GetCache(), Workloads: workloads, Reserved: options.Namespace, Watched: options.WatchNamespaces}
 	stored := ledger.Follower{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
@@ -76,30 +72,22 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		{registration.Redirect, redirectPath, verdictsOnly{sight: options.Sight, next: &redirector{guard: restarts}}},
 		{registration.Sources, sourcesPath, &sourcesTeller{scopes: scopes, ledger: stored}},
 	} {
-		counted := &counted{webhook: hook.name, next: hook.handler, counts: counts, clock: clock.RealClock{}}
-		var served http.Handler = &admission.Webhook{Handler: counted}
+		var served http.Handler = &admission.Webhook{Handler: counted(hook.name, hook.handler, counts)}
 		if _, failsOpen := hook.handler.(verdictsOnly); failsOpen {
 			served = answerable(served)
 		}
 		mgr.GetWebhookServer().Register(hook.path, served)
 	}
-	return nil
 }
 
 // counted counts the answers of a webhook.
-type counted struct {
-	webhook string
-	next    admission.Handler
-	counts  *report.Admission
-	clock   clock.PassiveClock
-}
-
-// Handle implements admission.Handler.
-func (c *counted) Handle(ctx context.Context, request admission.Request) admission.Response {
-	begin := c.clock.Now()
-	response := c.next.Handle(ctx, request)
-	c.counts.Answered(c.webhook, verdictOf(response), c.clock.Since(begin))
-	return response
+func counted(webhook string, next admission.Handler, counts *report.Admission) admission.HandlerFunc {
+	return func(ctx context.Context, request admission.Request) admission.Response {
+		begin := time.Now()
+		response := next.Handle(ctx, request)
+		counts.Answered(webhook, verdictOf(response), time.Since(begin))
+		return response
+	}
 }
 
 func verdictOf(response admission.Response) report.AdmissionVerdict {

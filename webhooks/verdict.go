@@ -111,14 +111,6 @@ func judge(w write) verdict {
 		return verdict{rule: ruleExempt}
 	case !guarded || deciding.Guard == v1alpha1.GuardOff:
 		return verdict{rule: ruleNotGuarded, policy: deciding}
-	default:
-		return judgeGuarded(w, deciding)
-	}
-}
-
-// judgeGuarded applies the rules to a new stamp on a workload whose guard is on.
-func judgeGuarded(w write, deciding policy.Policy) verdict {
-	switch {
 	case w.earlier:
 		return verdict{rule: ruleEarlier, policy: deciding}
 	case w.promoted:
@@ -170,9 +162,6 @@ const moment = 2 * time.Second
 // momentary reports whether a value names the present moment in whole seconds, as kubectl writes it. The stamps of KICK have a
 // fraction, so that a rollback to one of them is never taken for a new restart, however soon it comes.
 func momentary(value *string, now time.Time) bool {
-	if value == nil {
-		return false
-	}
-	at, err := time.Parse(time.RFC3339Nano, *value)
+	at, err := time.Parse(time.RFC3339Nano, ptr.Deref(value, ""))
 	return err == nil && at.Nanosecond() == 0 && now.Sub(at).Abs() <= moment
 }

@@ -173,67 +173,38 @@ func (o options) validate() error {
 	if o.showVersion {
 		return nil
 	}
-	faults := []error{o.validateSelfSigned()}
-	if o.namespace == "" {
-		faults = append(faults, errors.New("--namespace is empty and POD_NAMESPACE is not set: set one of them to KICK's namespace"))
-	}
-	if o.requestTTL <= 0 {
-		faults = append(faults, fmt.Errorf("--request-ttl=%s must be positive, for example 24h", o.requestTTL))
-	}
-	if o.historyTTL < 0 {
-		faults = append(faults, fmt.Errorf("--history-ttl=%s must not be negative; 720h is 30 days", o.historyTTL))
-	}
-	if o.workers <= 0 {
-		faults = append(faults, fmt.Errorf("--workers=%d must be at least 1", o.workers))
-	}
-	if o.maxConcurrent < 0 {
-		faults = append(faults, fmt.Errorf("--max-concurrent-restarts=%d must not be negative; 0 sets no limit", o.maxConcurrent))
-	}
-	if o.kubeAPIQPS <= 0 || o.kubeAPIBurst <= 0 {
-		faults = append(faults, fmt.Errorf("--kube-api-qps=%g and --kube-api-burst=%d must be positive", o.kubeAPIQPS, o.kubeAPIBurst))
-	}
-	if o.webhookPort < 1 || o.webhookPort > 65535 {
-		faults = append(faults, fmt.Errorf("--webhook-port=%d is not a port", o.webhookPort))
-	}
-	if o.replicas > 1 && !o.leaderElect {
-		faults = append(faults, fmt.Errorf("--replicas=%d needs --leader-elect: two managers without a leader restart workloads twice",
-			o.replicas))
-	}
-	return errors.Join(append(faults, o.validateWatched()...)...)
-}
-
-// validateWatched checks --watch-namespaces and the flags that conflict with it.
-func (o options) validateWatched() []error {
 	var faults []error
+	refuse := func(invalid bool, format string, values ...any) {
+		if invalid {
+			faults = append(faults, fmt.Errorf(format, values...))
+		}
+	}
+	selfSigned, located := o.webhookCertSecret != "", o.webhookService != "" && o.webhookConfiguration != ""
+	refuse(selfSigned && !located,
+		"--webhook-cert-secret needs --webhook-service and --webhook-configuration: name the webhooks' Service and their registration")
+	refuse(o.namespace == "", "--namespace is empty and POD_NAMESPACE is not set: set one of them to KICK's namespace")
+	refuse(o.requestTTL <= 0, "--request-ttl=%s must be positive, for example 24h", o.requestTTL)
+	refuse(o.historyTTL < 0, "--history-ttl=%s must not be negative; 720h is 30 days", o.historyTTL)
+	refuse(o.workers <= 0, "--workers=%d must be at least 1", o.workers)
+	refuse(o.maxConcurrent < 0, "--max-concurrent-restarts=%d must not be negative; 0 sets no limit", o.maxConcurrent)
+	refuse(o.kubeAPIQPS <= 0 || o.kubeAPIBurst <= 0,
+		"--kube-api-qps=%g and --kube-api-burst=%d must be positive", o.kubeAPIQPS, o.kubeAPIBurst)
+	refuse(o.webhookPort < 1 || o.webhookPort > 65535, "--webhook-port=%d is not a port", o.webhookPort)
+	refuse(o.replicas > 1 && !o.leaderElect,
+		"--replicas=%d needs --leader-elect: two managers without a leader restart workloads twice", o.replicas)
 	for i, name := range o.watchNamespaces {
 		for _, fault := range validation.ValidateNamespaceName(name, false) {
 			faults = append(faults, fmt.Errorf("--watch-namespaces: %q is not a valid namespace name: %s", name, fault))
 		}
-		if slices.Contains(o.watchNamespaces[:i], name) {
-			faults = append(faults, fmt.Errorf("--watch-namespaces names %q twice", name))
-		}
+		refuse(slices.Contains(o.watchNamespaces[:i], name), "--watch-namespaces names %q twice", name)
+		refuse(name == o.namespace, "--watch-namespaces names %q, KICK's own namespace, which is never managed", name)
 	}
-	if o.namespace != "" && slices.Contains(o.watchNamespaces, o.namespace) {
-		faults = append(faults, fmt.Errorf("--watch-namespaces names %q, KICK's own namespace, which is never managed", o.namespace))
+	if len(o.watchNamespaces) > 0 {
+		refuse(o.metricsAuth && o.metricsAddress != noMetrics,
+			"--metrics-auth needs cluster-wide rights, which --watch-namespaces avoids: "+
+				"set --metrics-auth=false, or --metrics-bind-address=0 for no metrics")
+		refuse(o.webhookConfiguration != "" && !selfSigned,
+			"--webhook-configuration needs cluster-wide rights: leave it out with --watch-namespaces")
 	}
-	if len(o.watchNamespaces) == 0 {
-		return faults
-	}
-	if o.metricsAuth && o.metricsAddress != noMetrics {
-		faults = append(faults, errors.New("--metrics-auth needs cluster-wide rights, which --watch-namespaces avoids: "+
-			"set --metrics-auth=false, or --metrics-bind-address=0 for no metrics"))
-	}
-	if o.webhookConfiguration != "" && o.webhookCertSecret == "" {
-		faults = append(faults, errors.New("--webhook-configuration needs cluster-wide rights: "+
-			"leave it out with --watch-namespaces"))
-	}
-	return faults
-}
-
-func (o options) validateSelfSigned() error {
-	if o.webhookCertSecret != "" && (o.webhookService == "" || o.webhookConfiguration == "") {
-		return errors.New("--webhook-cert-secret needs --webhook-service and --webhook-configuration: " +
-			"name the webhooks' Service and their registration")
-	}
-	return nil
+	return errors.Join(faults...)
 }

@@ -110,12 +110,8 @@ func (r *replica) assemble() error {
 			return fmt.Errorf("set up the cache of %T: %w", object, err)
 		}
 	}
-	if err := report.RegisterBuild(metrics.Registry, version); err != nil {
-		return fmt.Errorf("register the version: %w", err)
-	}
-	if err := report.RegisterLeader(metrics.Registry, r.mgr.Elected()); err != nil {
-		return fmt.Errorf("register the leader: %w", err)
-	}
+	report.RegisterBuild(metrics.Registry, version)
+	report.RegisterLeader(metrics.Registry, r.mgr.Elected())
 	if err := r.addControllers(); err != nil {
 		return fmt.Errorf("set up the controllers: %w", err)
 	}
@@ -149,7 +145,7 @@ func (r *replica) addControllers() error {
 // addWebhooks adds the admission webhooks and their readiness checks.
 func (r *replica) addWebhooks() error {
 	o := r.options
-	err := webhooks.SetupWithManager(r.mgr, webhooks.Options{
+	webhooks.SetupWithManager(r.mgr, webhooks.Options{
 		Namespace:       o.namespace,
 		WatchNamespaces: cachedNamespaces(o),
 		Workloads:       &r.workloads,
@@ -158,9 +154,6 @@ func (r *replica) addWebhooks() error {
 		Clock:           r.clock,
 		Sight:           func() error { return r.watches.Check(nil) },
 	})
-	if err != nil {
-		return fmt.Errorf("set up the webhooks: %w", err)
-	}
 	expiry := certificate.ExpiryIn(o.webhookCertDir)
 	if r.keeper != nil {
 		expiry = r.keeper.Expiry
@@ -168,9 +161,7 @@ func (r *replica) addWebhooks() error {
 			return fmt.Errorf("add the keeper of the certificate: %w", err)
 		}
 	}
-	if err := report.RegisterCertificate(metrics.Registry, expiry); err != nil {
-		return fmt.Errorf("register the webhook's certificate: %w", err)
-	}
+	report.RegisterCertificate(metrics.Registry, expiry)
 	r.ready.Add("webhook", readiness.Serving{Port: o.webhookPort, CertDir: o.webhookCertDir, Clock: clock.RealClock{}}.Check)
 	if o.webhookConfiguration != "" {
 		trust := &readiness.Trust{Live: r.mgr.GetAPIReader(), Configuration: o.webhookConfiguration, Port: o.webhookPort}

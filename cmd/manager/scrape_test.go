@@ -42,14 +42,10 @@ func TestMetricsAreRefusedWhenTheTokenReviewFails(t *testing.T) {
 
 func TestMetricsAreServedWhileRequestsCannotBeListed(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
-	if _, err := report.NewMetrics(registry); err != nil {
-		t.Fatal(err)
-	}
-	if err := report.RegisterCensus(registry, func() (report.Census, error) {
+	report.NewMetrics(registry)
+	report.RegisterCensus(registry, func() (report.Census, error) {
 		return report.Census{}, errors.New("the caches are not synced")
-	}); err != nil {
-		t.Fatal(err)
-	}
+	})
 	served := promhttp.HandlerOpts{}
 	for _, set := range metricsOptions(options{}).HandlerOpts {
 		set(&served)

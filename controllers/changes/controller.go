@@ -202,7 +202,7 @@ func (c *Controller) read(
 	if record != nil {
 		recorded = record.ResourceVersion
 	}
-	c.Metrics.SourceRead()
+	c.Metrics.SourceReads.Inc()
 	sight, found, err := c.Scopes.Sources.Sight(ctx, key, c.Ledger.Key(), recorded)
 	if err != nil || !found {
 		return nil, result, err

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/lru"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -58,7 +59,10 @@ type Controller struct {
 
 // New returns a controller that remembers nothing yet.
 func New(config Config) *Controller {
-	return &Controller{Config: config, sender: outbound.New(config.Permitted.UserAgent), states: newStates(), receivers: newReceivers()}
+	return &Controller{
+		Config: config, sender: outbound.New(config.Permitted.UserAgent),
+		states: &states{byName: map[types.NamespacedName]*state{}}, receivers: &receivers{known: lru.New(maxReceivers)},
+	}
 }
 
 // Reconcile implements reconcile.TypedReconciler.
@@ -70,7 +74,8 @@ func (r *Controller) Reconcile(ctx context.Context, name types.NamespacedName) (
 	defer end()
 	present := &v1alpha1.KickNotification{}
 	if err := r.Client.Get(ctx, name, present); err != nil {
-		r.Metrics.NotificationsPending(r.states.forget(name))
+		r.Metrics.NotificationsPending.Sub(float64(r.states.of(name).left))
+		r.states.forget(name)
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
 	d := &delivery{Controller: r, notification: present, state: r.states.of(name)}
@@ -82,7 +87,8 @@ func (r *Controller) Reconcile(ctx context.Context, name types.NamespacedName) (
 		return ctrl.Result{}, errors.Join(err, d.keep(ctx)) // The stored status still holds.
 	}
 	verdict, err := d.deliver(ctx, endpoint)
-	r.Metrics.NotificationsPending(r.states.pending(d.state, len(d.unsent)))
+	r.Metrics.NotificationsPending.Add(float64(len(d.unsent) - d.state.left))
+	d.state.left = len(d.unsent)
 	if err := errors.Join(err, r.save(ctx, present, verdict, d.lastTrial())); err != nil {
 		return ctrl.Result{}, err
 	}

@@ -111,10 +111,7 @@ func TestMessagesBeyondTheLimitOfARequestAreGivenUp(t *testing.T) {
 	request := ended("a", 6*time.Minute)
 	s := newStory(t, request)
 	registry := prometheus.NewRegistry()
-	registered, err := report.NewMetrics(registry)
-	if err != nil {
-		t.Fatal(err)
-	}
+	registered := report.NewMetrics(registry)
 	s.reconciler.Metrics = registered
 	for minute := range 5 {
 		s.reconciler.states.of(notificationName).rememberEnd(request.UID, *notify.End(ended("a", time.Duration(minute+1)*time.Minute)))

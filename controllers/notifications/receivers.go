@@ -65,8 +65,6 @@ type receivers struct {
 	known *lru.Cache
 }
 
-func newReceivers() *receivers { return &receivers{known: lru.New(maxReceivers)} }
-
 func (r *receivers) of(endpoint [sha256.Size]byte) *receiver {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/go-logr/logr"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -49,7 +50,7 @@ func (d *delivery) keep(ctx context.Context) error {
 
 // write stores a record. Memory holds the record meanwhile, so that a failed write does not repeat a message.
 func (d *delivery) write(ctx context.Context, request *v1alpha1.KickRequest, record notify.Record) error {
-	d.state.remember(request.UID, record, false)
+	d.state.records[request.UID] = remembered{Record: record}
 	text, err := record.Text()
 	if err != nil {
 		return err
@@ -61,20 +62,22 @@ func (d *delivery) write(ctx context.Context, request *v1alpha1.KickRequest, rec
 	if err != nil {
 		return err
 	}
-	target := &v1alpha1.KickRequest{}
-	target.Namespace, target.Name = request.Namespace, request.Name
+	target := &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Name: request.Name}}
 	err = d.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(v1alpha1.FieldManager))
 	if err != nil && !queue.LostRace(err) { // A deleted request needs no record.
 		return fmt.Errorf("record the deliveries on request %s: %w", client.ObjectKeyFromObject(request), err)
 	}
-	d.state.remember(request.UID, record, true)
+	d.state.records[request.UID] = remembered{Record: record, written: true}
 	return nil
 }
 
 // flush retries the failed writes of records.
 func (d *delivery) flush(ctx context.Context) error {
-	for uid, record := range d.state.unwritten() {
-		if err := d.write(ctx, d.requests[uid], record); err != nil {
+	for uid, known := range d.state.records {
+		if known.written {
+			continue
+		}
+		if err := d.write(ctx, d.requests[uid], known.Record); err != nil {
 			return err
 		}
 	}

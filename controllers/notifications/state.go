@@ -1,6 +1,7 @@
 package notifications
 
 import (
+	"maps"
 	"slices"
 	"sync"
 
@@ -19,8 +20,6 @@ type states struct {
 	byName map[types.NamespacedName]*state
 }
 
-func newStates() *states { return &states{byName: map[types.NamespacedName]*state{}} }
-
 // of returns the state of a notification.
 func (s *states) of(name types.NamespacedName) *state {
 	s.mu.Lock()
@@ -31,32 +30,16 @@ func (s *states) of(name types.NamespacedName) *state {
 	return s.byName[name]
 }
 
-// pending sets the number of unsent events of a notification, and returns the total of all notifications.
-func (s *states) pending(state *state, count int) int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	state.left = count
-	return s.total()
-}
-
-// forget drops a deleted notification, and returns the total of unsent events.
-func (s *states) forget(name types.NamespacedName) int {
+// forget drops the state of a deleted notification.
+func (s *states) forget(name types.NamespacedName) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.byName, name)
-	return s.total()
-}
-
-func (s *states) total() int {
-	sum := 0
-	for _, state := range s.byName {
-		sum += state.left
-	}
-	return sum
 }
 
 // state is the memory of one notification. Only its worker uses it, except for seen, which the watch appends to.
 type state struct {
+	// left is the number of unsent events that the metric includes.
 	left int
 
 	// The last read of the Secret, its fault if any, the resulting address, and the version of the Secret that named this address.
@@ -133,33 +116,16 @@ func (s *state) record(request *v1alpha1.KickRequest, notification string) notif
 	return notify.RecordOf(request, notification)
 }
 
-func (s *state) remember(request types.UID, record notify.Record, written bool) {
-	s.records[request] = remembered{Record: record, written: written}
-}
-
-// unwritten are the records that are not durable.
-func (s *state) unwritten() map[types.UID]notify.Record {
-	records := map[types.UID]notify.Record{}
-	for uid, known := range s.records {
-		if !known.written {
-			records[uid] = known.Record
-		}
-	}
-	return records
-}
-
 // prune drops the records that the cache shows by now, and everything about deleted requests.
 func (s *state) prune(requests map[types.UID]*v1alpha1.KickRequest, notification string) {
-	for uid, known := range s.records {
+	maps.DeleteFunc(s.records, func(uid types.UID, known remembered) bool {
 		request := requests[uid]
 		if request == nil {
-			delete(s.records, uid)
-			continue
+			return true
 		}
-		if text, err := known.Text(); err == nil && known.written && request.Annotations[notify.AnnotationOf(notification)] == text {
-			delete(s.records, uid)
-		}
-	}
+		text, err := known.Text()
+		return err == nil && known.written && request.Annotations[notify.AnnotationOf(notification)] == text
+	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.seen = slices.DeleteFunc(s.seen, func(end seenEnd) bool { return requests[end.request] == nil })

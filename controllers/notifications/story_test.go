@@ -93,10 +93,7 @@ func newStory(t *testing.T, requests ...*v1alpha1.KickRequest) *story {
 // restart has another manager take over, which remembers nothing.
 func (s *story) restart() {
 	s.t.Helper()
-	registered, err := report.NewMetrics(prometheus.NewRegistry())
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	registered := report.NewMetrics(prometheus.NewRegistry())
 	hosts, err := notify.ParseHosts([]string{"http://127.0.0.1:*"})
 	if err != nil {
 		s.t.Fatal(err)

@@ -10,14 +10,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/core/selection"
 )
 
-func selectorsMatch(found selection.Finding) metav1.Condition {
-	condition := metav1.Condition{
-		Type: v1alpha1.ConditionSelectorsMatch, Status: metav1.ConditionFalse, Reason: found.Reason, Message: found.Message,
-	}
-	if found.Matches() {
+func newCondition(kind string, holds bool, reason, message string) metav1.Condition {
+	condition := metav1.Condition{Type: kind, Status: metav1.ConditionFalse, Reason: reason, Message: message}
+	if holds {
 		condition.Status = metav1.ConditionTrue
 	}
 	return condition
@@ -46,34 +43,26 @@ const maxShared = 8
 
 // scopeExclusive names the other policies that share workloads with this policy. An overlap is not a fault.
 func scopeExclusive(shared map[string]int) metav1.Condition {
-	condition := metav1.Condition{
-		Type: v1alpha1.ConditionScopeExclusive, Status: metav1.ConditionTrue,
-		Reason: v1alpha1.ReasonNoOverlap, Message: "no other policy selects a workload of this one",
+	if len(shared) == 0 {
+		return newCondition(v1alpha1.ConditionScopeExclusive, true, v1alpha1.ReasonNoOverlap,
+			"no other policy selects a workload of this one")
 	}
-	if len(shared) > 0 {
-		condition.Status, condition.Reason = metav1.ConditionFalse, v1alpha1.ReasonSharedWorkloads
-		var others []string
-		for _, name := range slices.Sorted(maps.Keys(shared)) {
-			if len(others) == maxShared {
-				others = append(others, fmt.Sprintf("%d more policies", len(shared)-maxShared))
-				break
-			}
-			others = append(others, fmt.Sprintf("%s (%d)", name, shared[name]))
-		}
-		condition.Message = "other policies, all of which have to permit a restart, select workloads of this one too: " +
-			strings.Join(others, ", ")
+	var others []string
+	for _, name := range slices.Sorted(maps.Keys(shared)) {
+		others = append(others, fmt.Sprintf("%s (%d)", name, shared[name]))
 	}
-	return condition
+	if len(others) > maxShared {
+		others = append(others[:maxShared], fmt.Sprintf("%d more policies", len(shared)-maxShared))
+	}
+	return newCondition(v1alpha1.ConditionScopeExclusive, false, v1alpha1.ReasonSharedWorkloads,
+		"other policies, all of which have to permit a restart, select workloads of this one too: "+strings.Join(others, ", "))
 }
 
 // scheduleCurrent points out the windows with dates that are over.
 func scheduleCurrent(over []string) metav1.Condition {
-	condition := metav1.Condition{
-		Type: v1alpha1.ConditionScheduleCurrent, Status: metav1.ConditionTrue,
-		Reason: v1alpha1.ReasonNoWindowOver, Message: "every window with dates is active or still to come",
-	}
 	if len(over) > 0 {
-		condition.Status, condition.Reason, condition.Message = metav1.ConditionFalse, v1alpha1.ReasonWindowOver, strings.Join(over, ". ")
+		return newCondition(v1alpha1.ConditionScheduleCurrent, false, v1alpha1.ReasonWindowOver, strings.Join(over, ". "))
 	}
-	return condition
+	return newCondition(v1alpha1.ConditionScheduleCurrent, true, v1alpha1.ReasonNoWindowOver,
+		"every window with dates is active or still to come")
 }

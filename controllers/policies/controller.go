@@ -94,18 +94,16 @@ func (r *Controller) announce(old, stored v1alpha1.Policy) {
 func (r *Controller) conditions(
 	ctx context.Context, status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, parsed policy.Policy, faults field.ErrorList,
 ) {
-	ready, stalled := metav1.ConditionTrue, metav1.ConditionFalse
-	reason, message := v1alpha1.ReasonSucceeded, "the policy is in force"
+	stalled, reason, message := false, v1alpha1.ReasonSucceeded, "the policy is in force"
 	if freeze := parsed.Schedule.Freeze(r.Now()); freeze != "" {
 		message += ", and " + freeze
 	}
 	switch {
 	case present.GetNamespace() == r.Scopes.Reserved:
-		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
-		reason, message = v1alpha1.ReasonReservedNamespace, "KICK does not manage its own namespace; move the policy to another one"
+		stalled, reason = true, v1alpha1.ReasonReservedNamespace
+		message = "KICK does not manage its own namespace; move the policy to another one"
 	case len(faults) > 0:
-		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
-		reason, message = v1alpha1.ReasonSelectorInvalid, policy.Brief(faults).ToAggregate().Error()
+		stalled, reason, message = true, v1alpha1.ReasonSelectorInvalid, policy.Brief(faults).ToAggregate().Error()
 		if parsed.SelectorsValid {
 			reason = v1alpha1.ReasonScheduleInvalid
 		}
@@ -121,18 +119,12 @@ func (r *Controller) conditions(
 			message += ", except where an active policy manages the workload too"
 		}
 	case r.lacksProvider(ctx, parsed):
-		ready, stalled = metav1.ConditionFalse, metav1.ConditionTrue
-		reason, message = v1alpha1.ReasonProviderUnavailable, gitops.NotInstalled(parsed.Provider)
+		stalled, reason, message = true, v1alpha1.ReasonProviderUnavailable, gitops.NotInstalled(parsed.Provider)
 	}
 	status.ObservedGeneration = present.GetGeneration()
-	for _, condition := range []metav1.Condition{
-		{Type: v1alpha1.ConditionReady, Status: ready},
-		{Type: v1alpha1.ConditionReconciling, Status: metav1.ConditionFalse},
-		{Type: v1alpha1.ConditionStalled, Status: stalled},
-	} {
-		condition.Reason, condition.Message = reason, message
-		r.set(status, present, condition)
-	}
+	r.set(status, present, newCondition(v1alpha1.ConditionReady, !stalled, reason, message))
+	r.set(status, present, newCondition(v1alpha1.ConditionReconciling, false, reason, message))
+	r.set(status, present, newCondition(v1alpha1.ConditionStalled, stalled, reason, message))
 }
 
 // longestMessage is how many characters the API server accepts in the message of a condition.
@@ -195,6 +187,6 @@ func (r *Controller) count(
 	r.sampled[name] = r.Now()
 	status.MatchedWorkloads, status.ObservedSources = &found.workloads, &found.sources
 	r.set(status, present, scopeExclusive(found.shared))
-	r.set(status, present, selectorsMatch(found.match))
+	r.set(status, present, newCondition(v1alpha1.ConditionSelectorsMatch, found.match.Matches(), found.match.Reason, found.match.Message))
 	return ctrl.Result{}, nil
 }

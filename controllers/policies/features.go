@@ -7,8 +7,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/optional"
@@ -25,25 +23,15 @@ type watched struct {
 // calls the result whenever the availability has changed.
 func (r *Controller) Show(f *feature.Feature, availability func(context.Context) optional.Availability) (turned func(context.Context)) {
 	r.features = append(r.features, watched{f, availability})
-	return func(ctx context.Context) { r.wakeAsking(ctx, f) }
+	return func(ctx context.Context) {
+		r.wakeIf(ctx, func(p v1alpha1.Policy) bool { return f.Asked(&p.Terms().Discovery) })
+	}
 }
 
 // Ask reports whether a policy asks for a feature in a namespace. The empty name stands for all namespaces.
 func (r *Controller) Ask(ctx context.Context, namespace string, f *feature.Feature) (bool, error) {
 	stored, err := r.Scopes.Stored(ctx, namespace)
 	return slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool { return f.Asked(&p.Terms().Discovery) }), err
-}
-
-func (r *Controller) wakeAsking(ctx context.Context, f *feature.Feature) {
-	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
-	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "find the policies that ask for a feature", "feature", f.Switch)
-	}
-	for _, p := range stored {
-		if f.Asked(&p.Terms().Discovery) {
-			r.Wake(client.ObjectKeyFromObject(p))
-		}
-	}
 }
 
 // showFeatures says whether KICK can do what the policy asks of other projects. A lack also goes into the reason of Ready, where
@@ -63,9 +51,7 @@ func (r *Controller) showFeatures(ctx context.Context, status *v1alpha1.KickPoli
 }
 
 func integrationsAvailable(ctx context.Context, asked []watched) metav1.Condition {
-	condition := metav1.Condition{
-		Type: v1alpha1.ConditionIntegrationsAvailable, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAvailable,
-	}
+	condition := newCondition(v1alpha1.ConditionIntegrationsAvailable, true, v1alpha1.ReasonAvailable, "")
 	messages := make([]string, len(asked))
 	for i, w := range asked {
 		switch now := w.availability(ctx); now.State {

@@ -2,13 +2,9 @@ package policies
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
@@ -23,28 +19,21 @@ type Tools interface {
 
 // WantedProviders returns the GitOps tools that any policy names.
 func (r *Controller) WantedProviders(ctx context.Context) ([]v1alpha1.GitOpsProvider, error) {
-	providers, err := r.providersByPolicy(ctx)
-	return slices.Compact(slices.Sorted(maps.Values(providers))), err
+	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
+	providers := sets.New[v1alpha1.GitOpsProvider]()
+	for _, p := range stored {
+		if r.namesProvider(p) {
+			providers.Insert(facts.Parsed(p).Provider)
+		}
+	}
+	return sets.List(providers), err
 }
 
 // WakeGitOpsPolicies queues every policy that names a GitOps tool.
-func (r *Controller) WakeGitOpsPolicies(ctx context.Context) {
-	providers, err := r.providersByPolicy(ctx)
-	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "find the policies that ask a GitOps tool")
-	}
-	r.Wake(slices.Collect(maps.Keys(providers))...)
-}
+func (r *Controller) WakeGitOpsPolicies(ctx context.Context) { r.wakeIf(ctx, r.namesProvider) }
 
-func (r *Controller) providersByPolicy(ctx context.Context) (map[types.NamespacedName]v1alpha1.GitOpsProvider, error) {
-	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
-	providers := map[types.NamespacedName]v1alpha1.GitOpsProvider{}
-	for _, p := range stored {
-		if parsed := facts.Parsed(p); parsed.Provider != v1alpha1.ProviderNone && p.GetNamespace() != r.Scopes.Reserved {
-			providers[client.ObjectKeyFromObject(p)] = parsed.Provider
-		}
-	}
-	return providers, err
+func (r *Controller) namesProvider(p v1alpha1.Policy) bool {
+	return facts.Parsed(p).Provider != v1alpha1.ProviderNone && p.GetNamespace() != r.Scopes.Reserved
 }
 
 // lacksProvider reports whether a policy names a tool that is not installed. None of its restarts can run then.

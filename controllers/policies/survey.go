@@ -31,7 +31,8 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 	case !parsed.SelectorsValid:
 		return survey{match: selection.Finding{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector does not parse"}}, nil
 	}
-	t := tally{scopes: scopes, shared: map[string]int{}, consumed: map[source.Key]labels.Set{}, admitted: sets.Set[source.Key]{}}
+	t := tally{scopes: scopes, consumed: map[source.Key]labels.Set{}, admitted: sets.Set[source.Key]{}}
+	t.shared = map[string]int{}
 	namespaces, err := scopes.NamespacesOf(ctx, present)
 	if len(namespaces) == 0 {
 		return survey{match: selection.NoNamespace}, err
@@ -42,27 +43,24 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 		}
 	}
 	discovery := &present.Terms().Discovery
-	found := survey{workloads: t.selected, sources: t.sources, shared: t.shared}
-	found.match = selection.OfWorkloads(&discovery.WorkloadSelector, t.candidates)
-	if found.match.Reason == v1alpha1.ReasonMatched && t.selected == 0 && !parsed.OnlyRestrains {
-		found.match = selection.Finding{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.Narrowing(t.covered)}
+	t.match = selection.OfWorkloads(&discovery.WorkloadSelector, t.candidates)
+	if t.match.Reason == v1alpha1.ReasonMatched && t.workloads == 0 && !parsed.OnlyRestrains {
+		t.match = selection.Finding{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.Narrowing(t.covered)}
 	}
 	if finding, misses := selection.OfSources(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
-		found.match = finding
+		t.match = finding
 	}
 	if parsed.Cluster { // Every user may read its status.
-		found.match = found.match.Discreet()
+		t.match = t.match.Discreet()
 	}
-	return found, nil
+	return t.survey, nil
 }
 
 // tally collects the facts for a survey.
 type tally struct {
+	survey
 	scopes     *facts.Scopes
 	candidates []selection.Candidate
-	selected   int32
-	sources    int32
-	shared     map[string]int
 	// covered is true if some workload has the kind and the labels that the policy asks for.
 	covered bool
 	// consumed holds the labels of the sources that the selected workloads consume.
@@ -87,7 +85,7 @@ func (t *tally) add(ctx context.Context, namespace string, parsed policy.Policy)
 		if !parsed.Reaches(w.Described(), policies) {
 			continue
 		}
-		t.selected++
+		t.workloads++
 		t.share(parsed, policies, w.Described())
 		if err := t.addSources(ctx, w, policy.Scope{Policies: []policy.Policy{parsed.For(w.Described())}}); err != nil {
 			return err

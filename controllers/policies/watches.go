@@ -4,7 +4,9 @@ import (
 	"context"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -45,4 +47,17 @@ func (r *Controller) inReachOf(ctx context.Context, object client.Object) ([]typ
 		names[i] = client.ObjectKeyFromObject(p)
 	}
 	return names, err
+}
+
+// wakeIf queues the policies that a change outside of them concerns.
+func (r *Controller) wakeIf(ctx context.Context, concerned func(v1alpha1.Policy) bool) {
+	stored, err := r.Scopes.Stored(ctx, metav1.NamespaceAll)
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "find the policies that depend on an integration")
+	}
+	for _, p := range stored {
+		if concerned(p) {
+			r.Wake(client.ObjectKeyFromObject(p))
+		}
+	}
 }

@@ -96,7 +96,8 @@ func Written(before, after client.Object) bool {
 // Respecified reports whether the spec or the labels changed. The UID counts too: an object that was recreated while the watch was
 // down arrives as an update, possibly with the same generation.
 func Respecified(before, after client.Object) bool {
-	return before.GetUID() != after.GetUID() || before.GetGeneration() != after.GetGeneration() || Relabelled(before, after)
+	return before.GetUID() != after.GetUID() || before.GetGeneration() != after.GetGeneration() ||
+		!maps.Equal(before.GetLabels(), after.GetLabels())
 }
 
 // Redescribed is Respecified for sources, which policies also tell by their annotations and owners.
@@ -104,9 +105,4 @@ func Redescribed(before, after client.Object) bool {
 	same := func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }
 	return Respecified(before, after) || !maps.Equal(before.GetAnnotations(), after.GetAnnotations()) ||
 		!slices.EqualFunc(before.GetOwnerReferences(), after.GetOwnerReferences(), same)
-}
-
-// Relabelled reports whether the labels changed.
-func Relabelled(before, after client.Object) bool {
-	return !maps.Equal(before.GetLabels(), after.GetLabels())
 }

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/report"
 )
@@ -57,26 +55,16 @@ func write(out io.Writer) error {
 // metrics registers everything that KICK registers and returns it by name.
 func metrics() ([]metric, error) {
 	registry := &catalogue{}
-	if _, err := report.NewMetrics(registry); err != nil {
-		return nil, err
-	}
-	if _, err := report.NewAdmission(registry); err != nil {
-		return nil, err
-	}
+	report.NewMetrics(registry)
+	report.NewAdmission(registry)
 	census := func() (report.Census, error) {
 		namespaces := map[string]report.Backlog{"": {Requests: map[v1alpha1.Phase]int{"": 0}}}
 		return report.Census{Blocked: map[string]int{"": 0}, Policies: map[string]int{"": 0}, Namespaces: namespaces}, nil
 	}
 	expiry := func() (time.Time, error) { return time.Unix(0, 0), nil }
-	for _, register := range []func(prometheus.Registerer) error{
-		func(r prometheus.Registerer) error { return report.RegisterCensus(r, census) },
-		func(r prometheus.Registerer) error { return report.RegisterBuild(r, "") },
-		func(r prometheus.Registerer) error { return report.RegisterLeader(r, nil) },
-		func(r prometheus.Registerer) error { return report.RegisterCertificate(r, expiry) },
-	} {
-		if err := register(registry); err != nil {
-			return nil, err
-		}
-	}
+	report.RegisterCensus(registry, census)
+	report.RegisterBuild(registry, "")
+	report.RegisterLeader(registry, nil)
+	report.RegisterCertificate(registry, expiry)
 	return registry.sorted()
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
 // AdmissionVerdict is an answer of a webhook, the value of the label verdict.
@@ -28,19 +29,19 @@ type Admission struct {
 }
 
 // NewAdmission makes the metrics of the webhooks and registers them.
-func NewAdmission(registry prometheus.Registerer) (*Admission, error) {
-	a := &Admission{
-		answers: prometheus.NewCounterVec(prometheus.CounterOpts{
+func NewAdmission(registry prometheus.Registerer) *Admission {
+	registered := promauto.With(registry)
+	return &Admission{
+		answers: registered.NewCounterVec(prometheus.CounterOpts{
 			Name: "kick_admission_total",
 			Help: "Writes that the webhooks were asked about, by webhook and verdict.",
 		}, []string{"webhook", "verdict"}),
-		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+		seconds: registered.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "kick_admission_seconds",
 			Help:    "Time that a webhook took to answer.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2, 5},
 		}, []string{"webhook"}),
 	}
-	return a, register(registry, a.answers, a.seconds)
 }
 
 // Answered counts one answer of a webhook and the time it took.

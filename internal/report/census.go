@@ -44,79 +44,52 @@ var phases = []v1alpha1.Phase{
 	v1alpha1.PhaseSucceeded, v1alpha1.PhaseNoLongerRequired, v1alpha1.PhaseFailed,
 }
 
-// censusCollector takes a census at each scrape.
-type censusCollector struct {
-	take                                                  func() (Census, error)
-	requests, blocked, stalled, oldest, policies, records *prometheus.Desc
-	namespaceRequests, namespaceStalled, namespaceOldest  *prometheus.Desc
-	namespaceCrashing                                     *prometheus.Desc
-}
-
 // RegisterCensus has a census taken whenever the metrics are read.
-func RegisterCensus(registry prometheus.Registerer, take func() (Census, error)) error {
-	describe := func(name, help string, labels ...string) *prometheus.Desc {
-		return prometheus.NewDesc(name, help, labels, nil)
-	}
-	return registry.Register(&censusCollector{
-		take:     take,
-		requests: describe("kick_requests", "KickRequests by phase; the same on every replica.", "phase"),
-		blocked: describe("kick_gate_blocked", "KickRequests that wait, by the reason that holds them back; the same on every replica.",
-			"reason"),
-		stalled: describe("kick_requests_stalled",
-			"KickRequests that have not ended and do not go on until a person acts; the same on every replica."),
-		oldest: describe("kick_oldest_waiting_seconds",
-			"Age of the oldest KickRequest that has not ended, 0 for none; the same on every replica."),
-		policies: describe("kick_policies", "KickPolicies by the status of their condition Ready; the same on every replica.", "ready"),
-		records:  describe("kick_ledger_records", "Secrets and ConfigMaps on record, as the leader knows them; 0 on the other replicas."),
-		namespaceRequests: describe("kick_namespace_requests",
-			"Open and failed KickRequests by namespace and phase, absent for none; the same on every replica.", workloadNamespace, "phase"),
-		namespaceStalled: describe("kick_namespace_requests_stalled",
-			"Like kick_requests_stalled, for each namespace with an open or failed KickRequest.", workloadNamespace),
-		namespaceCrashing: describe("kick_namespace_restarts_crashing",
-			"Running restarts whose new Pods crash, for each namespace with an open or failed KickRequest.", workloadNamespace),
-		namespaceOldest: describe("kick_namespace_oldest_waiting_seconds",
-			"Like kick_oldest_waiting_seconds, for each namespace with an open or failed KickRequest.", workloadNamespace),
-	})
-}
-
-// Describe implements prometheus.Collector.
-func (c *censusCollector) Describe(descriptions chan<- *prometheus.Desc) {
-	for _, description := range []*prometheus.Desc{
-		c.requests, c.blocked, c.stalled, c.oldest, c.policies, c.records, c.namespaceRequests, c.namespaceStalled, c.namespaceOldest,
-		c.namespaceCrashing,
-	} {
-		descriptions <- description
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (c *censusCollector) Collect(metrics chan<- prometheus.Metric) {
-	census, err := c.take()
-	if err != nil {
-		metrics <- prometheus.NewInvalidMetric(c.requests, err)
-		return
-	}
-	gauge := func(description *prometheus.Desc, value float64, labels ...string) {
-		metrics <- prometheus.MustNewConstMetric(description, prometheus.GaugeValue, value, labels...)
-	}
-	for _, phase := range phases {
-		gauge(c.requests, float64(census.Requests[phase]), string(phase))
-	}
-	for reason, count := range census.Blocked {
-		gauge(c.blocked, float64(count), reason)
-	}
-	for status, count := range census.Policies {
-		gauge(c.policies, float64(count), status)
-	}
-	for namespace, backlog := range census.Namespaces {
-		for phase, count := range backlog.Requests {
-			gauge(c.namespaceRequests, float64(count), namespace, string(phase))
+func RegisterCensus(registry prometheus.Registerer, take func() (Census, error)) {
+	s := &scraped{}
+	requests := s.gauge("kick_requests", "KickRequests by phase; the same on every replica.", "phase")
+	blocked := s.gauge("kick_gate_blocked",
+		"KickRequests that wait, by the reason that holds them back; the same on every replica.", "reason")
+	stalled := s.gauge("kick_requests_stalled",
+		"KickRequests that have not ended and do not go on until a person acts; the same on every replica.")
+	oldest := s.gauge("kick_oldest_waiting_seconds",
+		"Age of the oldest KickRequest that has not ended, 0 for none; the same on every replica.")
+	policies := s.gauge("kick_policies", "KickPolicies by the status of their condition Ready; the same on every replica.", "ready")
+	records := s.gauge("kick_ledger_records", "Secrets and ConfigMaps on record, as the leader knows them; 0 on the other replicas.")
+	namespaceRequests := s.gauge("kick_namespace_requests",
+		"Open and failed KickRequests by namespace and phase, absent for none; the same on every replica.", workloadNamespace, "phase")
+	namespaceStalled := s.gauge("kick_namespace_requests_stalled",
+		"Like kick_requests_stalled, for each namespace with an open or failed KickRequest.", workloadNamespace)
+	namespaceCrashing := s.gauge("kick_namespace_restarts_crashing",
+		"Running restarts whose new Pods crash, for each namespace with an open or failed KickRequest.", workloadNamespace)
+	namespaceOldest := s.gauge("kick_namespace_oldest_waiting_seconds",
+		"Like kick_oldest_waiting_seconds, for each namespace with an open or failed KickRequest.", workloadNamespace)
+	s.CollectorFunc = func(metrics chan<- prometheus.Metric) {
+		census, err := take()
+		if err != nil {
+			metrics <- prometheus.NewInvalidMetric(s.descriptions[0], err)
+			return
 		}
-		gauge(c.namespaceStalled, float64(backlog.Stalled), namespace)
-		gauge(c.namespaceCrashing, float64(backlog.Crashing), namespace)
-		gauge(c.namespaceOldest, backlog.OldestWaiting.Seconds(), namespace)
+		for _, phase := range phases {
+			metrics <- requests(float64(census.Requests[phase]), string(phase))
+		}
+		for reason, count := range census.Blocked {
+			metrics <- blocked(float64(count), reason)
+		}
+		for status, count := range census.Policies {
+			metrics <- policies(float64(count), status)
+		}
+		for namespace, backlog := range census.Namespaces {
+			for phase, count := range backlog.Requests {
+				metrics <- namespaceRequests(float64(count), namespace, string(phase))
+			}
+			metrics <- namespaceStalled(float64(backlog.Stalled), namespace)
+			metrics <- namespaceCrashing(float64(backlog.Crashing), namespace)
+			metrics <- namespaceOldest(backlog.OldestWaiting.Seconds(), namespace)
+		}
+		metrics <- stalled(float64(census.Stalled))
+		metrics <- oldest(census.OldestWaiting.Seconds())
+		metrics <- records(float64(census.LedgerRecords))
 	}
-	gauge(c.stalled, float64(census.Stalled))
-	gauge(c.oldest, census.OldestWaiting.Seconds())
-	gauge(c.records, float64(census.LedgerRecords))
+	registry.MustRegister(s)
 }

@@ -44,8 +44,14 @@ type Events struct {
 // maxNote is the API server's limit for a note, in bytes. The message of a condition can reach it, for example by quoting a refusal.
 const maxNote = 1024
 
-// note joins the parts of a note by colons, and cuts it if it is too long.
-func note(parts ...string) string { return words.Cut(strings.Join(parts, ": "), maxNote) }
+// emit emits an event, as a Warning if a person has to act. It joins the parts of the note by colons, and cuts a note that is too long.
+func (e *Events) emit(regarding, related runtime.Object, warning bool, reason, action string, parts ...string) {
+	severity := corev1.EventTypeNormal
+	if warning {
+		severity = corev1.EventTypeWarning
+	}
+	e.Recorder.Eventf(regarding, related, severity, reason, action, "%s", words.Cut(strings.Join(parts, ": "), maxNote))
+}
 
 // Kicked says that the stamp was written, and why.
 func (e *Events) Kicked(workload runtime.Object, request *v1alpha1.KickRequest) {
@@ -57,39 +63,29 @@ func (e *Events) Kicked(workload runtime.Object, request *v1alpha1.KickRequest) 
 	case len(status.History) > 0:
 		record = &status.History[0]
 	}
-	e.Recorder.Eventf(workload, request, corev1.EventTypeNormal, EventKicked, actionRestart,
-		"%s", note("restarting because of "+Why(record)))
-}
-
-// severityOf follows the condition Stalled: Warning where a person has to act, Normal otherwise.
-func severityOf(stalled bool) string {
-	if stalled {
-		return corev1.EventTypeWarning
-	}
-	return corev1.EventTypeNormal
+	e.emit(workload, request, false, EventKicked, actionRestart, "restarting because of "+Why(record))
 }
 
 // Transitioned says what a stored status changed, if it is worth an event.
 func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickRequest, reason, message string, stalled bool) {
-	severity := severityOf(stalled)
 	switch phase := request.Status.Phase; {
 	case phase == v1alpha1.PhaseSucceeded:
-		e.Recorder.Eventf(workload, request, severity, EventKickSucceeded, actionRestart, "%s", note(message))
+		e.emit(workload, request, stalled, EventKickSucceeded, actionRestart, message)
 	case reason == v1alpha1.ReasonStampRemoved:
-		e.Recorder.Eventf(workload, request, severity, EventStampRemoved, actionRestart, "%s", note(message))
+		e.emit(workload, request, stalled, EventStampRemoved, actionRestart, message)
 	case phase == v1alpha1.PhaseFailed:
-		e.Recorder.Eventf(workload, request, severity, EventKickFailed, actionRestart, "%s", note(reason, message))
+		e.emit(workload, request, stalled, EventKickFailed, actionRestart, reason, message)
 	case phase == v1alpha1.PhaseNoLongerRequired:
-		e.Recorder.Eventf(request, workload, severity, EventKickNotNeeded, actionEvaluate, "%s", note(reason, message))
+		e.emit(request, workload, stalled, EventKickNotNeeded, actionEvaluate, reason, message)
 	case reason == v1alpha1.ReasonRestartLoop, reason == v1alpha1.ReasonPodsDisagree,
 		reason == v1alpha1.ReasonReleaseFailed, reason == v1alpha1.ReasonRolloutBlocked:
-		e.Recorder.Eventf(workload, request, severity, EventKickBlocked, actionEvaluate, "%s", note(reason, message))
+		e.emit(workload, request, stalled, EventKickBlocked, actionEvaluate, reason, message)
 	case reason == v1alpha1.ReasonPodsCrashing:
-		e.Recorder.Eventf(workload, request, severity, EventPodsCrashing, actionRestart, "%s", note(message))
+		e.emit(workload, request, stalled, EventPodsCrashing, actionRestart, message)
 	case stalled:
-		e.Recorder.Eventf(request, workload, severity, EventKickBlocked, actionEvaluate, "%s", note(reason, message))
+		e.emit(request, workload, stalled, EventKickBlocked, actionEvaluate, reason, message)
 	default:
-		e.Recorder.Eventf(request, workload, severity, EventKickWaiting, actionEvaluate, "%s", note(reason, message))
+		e.emit(request, workload, stalled, EventKickWaiting, actionEvaluate, reason, message)
 	}
 }
 
@@ -102,35 +98,34 @@ func (e *Events) Delayed(workload runtime.Object, request *v1alpha1.KickRequest)
 			end += " at the latest"
 		}
 	}
-	severity, ready := severityOf(meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)), status.Ready()
+	stalled, ready := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled), status.Ready()
 	target := strings.ToLower(string(request.Spec.TargetRef.Kind)) + "/" + request.Spec.TargetRef.Name
 	advice := fmt.Sprintf("; see kubectl kick explain -n %s %s", request.Namespace, target)
-	e.Recorder.Eventf(workload, request, severity, EventKickDelayed, actionEvaluate, "%s", note(
+	e.emit(workload, request, stalled, EventKickDelayed, actionEvaluate,
 		fmt.Sprintf("the restart because of %s waits %s", sourceList(status.Causes, status.CausesOmitted), end),
-		ready.Reason, ready.Message+advice))
+		ready.Reason, ready.Message+advice)
 }
 
 // DryRun says what would have been restarted, and because of which changes.
 func (e *Events) DryRun(workload runtime.Object, request *v1alpha1.KickRequest) {
-	e.Recorder.Eventf(request, workload, corev1.EventTypeNormal, EventKickWaiting, actionEvaluate,
-		"%s", note(v1alpha1.ReasonDryRun, "would restart because of "+sourceList(request.Status.Causes, request.Status.CausesOmitted)))
+	e.emit(request, workload, false, EventKickWaiting, actionEvaluate,
+		v1alpha1.ReasonDryRun, "would restart because of "+sourceList(request.Status.Causes, request.Status.CausesOmitted))
 }
 
 // NotificationMoved says that messages get through, or why they do not.
 func (e *Events) NotificationMoved(notification runtime.Object, reason, message string, stalled bool) {
-	e.Recorder.Eventf(notification, nil, severityOf(stalled), eventNotification, actionNotify, "%s", note(reason, message))
+	e.emit(notification, nil, stalled, eventNotification, actionNotify, reason, message)
 }
 
 // PolicyMoved says that a policy is in force, or why it is not.
 func (e *Events) PolicyMoved(policy runtime.Object, reason, message string, stalled bool) {
-	e.Recorder.Eventf(policy, nil, severityOf(stalled), eventPolicy, actionEvaluate, "%s", note(reason, message))
+	e.emit(policy, nil, stalled, eventPolicy, actionEvaluate, reason, message)
 }
 
 // SourceFlapping says that the minimum interval has grown, and who writes the sources that keep changing.
 func (e *Events) SourceFlapping(workload runtime.Object, request *v1alpha1.KickRequest, writers string) {
-	e.Recorder.Eventf(workload, request, corev1.EventTypeWarning, EventSourceFlapping, actionEvaluate,
-		"%s", note("sources change more often than the minimum interval, so KICK waits longer between restarts; "+
-			"they are written by "+writers))
+	e.emit(workload, request, true, EventSourceFlapping, actionEvaluate,
+		"sources change more often than the minimum interval, so KICK waits longer between restarts; they are written by "+writers)
 }
 
 // sourceList names sources by kind and name.

@@ -1,10 +1,10 @@
 package report
 
 import (
-	"errors"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/observation"
@@ -24,69 +24,56 @@ const (
 
 // Metrics counts what KICK does. No label ever holds the name of a source, a workload or a namespace.
 type Metrics struct {
-	observations *prometheus.CounterVec
-	sourceReads  prometheus.Counter
-	ledgerWrites prometheus.Counter
-	ledgerErrors prometheus.Counter
-	restarts     *prometheus.CounterVec
+	SourceReads, LedgerWrites, LedgerErrors prometheus.Counter
+	NotificationsPending                    prometheus.Gauge
 
-	notifications        *prometheus.CounterVec
-	notificationsPending prometheus.Gauge
-
-	changeToStamp, stampToComplete prometheus.Histogram
+	observations, restarts, notifications *prometheus.CounterVec
+	changeToStamp, stampToComplete        prometheus.Histogram
 }
 
 // NewMetrics makes the metrics and registers them.
-func NewMetrics(registry prometheus.Registerer) (*Metrics, error) {
-	m := &Metrics{
-		observations: prometheus.NewCounterVec(prometheus.CounterOpts{
+func NewMetrics(registry prometheus.Registerer) *Metrics {
+	registered := promauto.With(registry)
+	return &Metrics{
+		observations: registered.NewCounterVec(prometheus.CounterOpts{
 			Name: "kick_observations_total",
 			Help: "Sources read and compared with the ledger, by result.",
 		}, []string{"result"}),
-		sourceReads: prometheus.NewCounter(prometheus.CounterOpts{
+		SourceReads: registered.NewCounter(prometheus.CounterOpts{
 			Name: "kick_source_reads_total",
 			Help: "Reads of the content of Secrets and ConfigMaps.",
 		}),
-		ledgerWrites: prometheus.NewCounter(prometheus.CounterOpts{
+		LedgerWrites: registered.NewCounter(prometheus.CounterOpts{
 			Name: "kick_ledger_writes_total",
 			Help: "Writes of KickLedger objects.",
 		}),
-		ledgerErrors: prometheus.NewCounter(prometheus.CounterOpts{
+		LedgerErrors: registered.NewCounter(prometheus.CounterOpts{
 			Name: "kick_ledger_write_errors_total",
 			Help: "Writes of KickLedger objects that failed, other than by losing a race; they are tried again.",
 		}),
-		restarts: prometheus.NewCounterVec(prometheus.CounterOpts{
+		restarts: registered.NewCounterVec(prometheus.CounterOpts{
 			Name: "kick_restarts_total",
 			Help: "Restarts by workload kind and outcome; every restart counts as stamped and again with its end.",
 		}, []string{"kind", "outcome"}),
-		notifications: prometheus.NewCounterVec(prometheus.CounterOpts{
+		notifications: registered.NewCounterVec(prometheus.CounterOpts{
 			Name: "kick_notifications_total",
 			Help: "Messages of KickNotifications by format and outcome: delivered, failed (and sent again), dropped (given up).",
 		}, []string{"format", "outcome"}),
-		notificationsPending: prometheus.NewGauge(prometheus.GaugeOpts{
+		NotificationsPending: registered.NewGauge(prometheus.GaugeOpts{
 			Name: "kick_notifications_pending",
 			Help: "Messages of KickNotifications that are not delivered yet, as the leader knows them.",
 		}),
-		changeToStamp: prometheus.NewHistogram(prometheus.HistogramOpts{
+		changeToStamp: registered.NewHistogram(prometheus.HistogramOpts{
 			Name:    "kick_change_to_stamp_seconds",
 			Help:    "Time from the latest change a restart is about to its stamp, with all that held it back.",
 			Buckets: []float64{.01, .05, .1, .5, 1, 5, 10, 30, 60, 300, 900, 3600, 6 * 3600, 24 * 3600, 7 * 24 * 3600},
 		}),
-		stampToComplete: prometheus.NewHistogram(prometheus.HistogramOpts{
+		stampToComplete: registered.NewHistogram(prometheus.HistogramOpts{
 			Name:    "kick_stamp_to_complete_seconds",
 			Help:    "Time from the stamp to the end of the rollout that it began.",
 			Buckets: []float64{1, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600, 6 * 3600},
 		}),
 	}
-	return m, register(registry, m.observations, m.sourceReads, m.ledgerWrites, m.ledgerErrors, m.restarts,
-		m.changeToStamp, m.stampToComplete, m.notifications, m.notificationsPending)
-}
-
-func register(registry prometheus.Registerer, collectors ...prometheus.Collector) (err error) {
-	for _, collector := range collectors {
-		err = errors.Join(err, registry.Register(collector))
-	}
-	return err
 }
 
 // Observed counts a comparison with the ledger.
@@ -104,12 +91,6 @@ func (m *Metrics) Completed(sinceStamp time.Duration) { observe(m.stampToComplet
 // take a falling sum for a reset.
 func observe(times prometheus.Histogram, took time.Duration) { times.Observe(max(took, 0).Seconds()) }
 
-// SourceRead counts a read of content.
-func (m *Metrics) SourceRead() { m.sourceReads.Inc() }
-
-// LedgerWritten counts a write of a ledger object.
-func (m *Metrics) LedgerWritten() { m.ledgerWrites.Inc() }
-
 // Outcomes of a message, the values of the label outcome.
 const (
 	// MessageDelivered: the receiver took it.
@@ -124,12 +105,6 @@ const (
 func (m *Metrics) Notified(format v1alpha1.NotificationFormat, outcome string) {
 	m.notifications.WithLabelValues(string(format), outcome).Inc()
 }
-
-// NotificationsPending sets how many messages are not delivered yet.
-func (m *Metrics) NotificationsPending(count int) { m.notificationsPending.Set(float64(count)) }
-
-// LedgerWriteFailed counts a failed write of a ledger object.
-func (m *Metrics) LedgerWriteFailed() { m.ledgerErrors.Inc() }
 
 // Restarted counts an outcome of a restart.
 func (m *Metrics) Restarted(kind v1alpha1.WorkloadKind, outcome string) {

@@ -9,10 +9,7 @@ import (
 
 func TestASumOfTimesNeverFalls(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
-	metrics, err := NewMetrics(registry)
-	if err != nil {
-		t.Fatal(err)
-	}
+	metrics := NewMetrics(registry)
 	metrics.Stamped(-4 * time.Minute) // Asked for by a person whose clock is ahead.
 	metrics.Completed(-time.Second)
 	families, err := registry.Gather()

@@ -10,9 +10,7 @@ import (
 
 func TestAReplicaLeadsOnceItIsElected(t *testing.T) {
 	registry, elected := prometheus.NewPedanticRegistry(), make(chan struct{})
-	if err := RegisterLeader(registry, elected); err != nil {
-		t.Fatal(err)
-	}
+	RegisterLeader(registry, elected)
 	expect(t, registry, "kick_leader", 0)
 	close(elected)
 	expect(t, registry, "kick_leader", 1)
@@ -21,9 +19,7 @@ func TestAReplicaLeadsOnceItIsElected(t *testing.T) {
 func TestACertificateThatCannotBeReadHasNoExpiry(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
 	expiry, err := time.Unix(1_800_000_000, 0), error(nil)
-	if err := RegisterCertificate(registry, func() (time.Time, error) { return expiry, err }); err != nil {
-		t.Fatal(err)
-	}
+	RegisterCertificate(registry, func() (time.Time, error) { return expiry, err })
 	expect(t, registry, "kick_webhook_certificate_expiry_timestamp_seconds", 1.8e9)
 	err = errors.New("no file")
 	if families, err := registry.Gather(); err != nil || len(families) != 0 {

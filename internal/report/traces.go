@@ -83,7 +83,7 @@ func (t *Traces) Moved(history *History, old, stored *v1alpha1.KickRequest, now 
 	if phase == v1alpha1.PhaseNoLongerRequired && !heldBack(old.Status.Phase, passed.states) {
 		return // Found fresh at first sight: nothing has happened.
 	}
-	t.export(newEnding(stored, ready, passed))
+	t.export(stored, ready, passed)
 }
 
 // note appends a state, unless the request is in that state already.
@@ -115,41 +115,6 @@ func heldBack(before v1alpha1.Phase, states []state) bool {
 	return waits(before) || slices.ContainsFunc(states, func(s state) bool { return waits(s.phase) })
 }
 
-// ending is an ended request with the times of its trace.
-type ending struct {
-	request *v1alpha1.KickRequest
-	message string
-	// changed is the time of the first change, stamped of the restart, and ended of the end. Without a restart, stamped
-	// equals ended. The three are kept in order, although a manual restart may be dated ahead.
-	changed, stamped, ended time.Time
-	// restart is the rollout that led to this end, nil if there was none.
-	restart    *v1alpha1.Rollout
-	states     []state
-	attributes []attribute.KeyValue
-}
-
-func newEnding(request *v1alpha1.KickRequest, ready *metav1.Condition, passed History) ending {
-	status := &request.Status
-	a := ending{request: request, message: ready.Message, ended: status.CompletedAt.Time, states: passed.states}
-	a.changed = a.ended
-	for _, cause := range status.Causes {
-		a.changed = instant.Earliest(a.changed, cause.ChangedAt.Time)
-	}
-	a.stamped = a.ended
-	if status.Phase != v1alpha1.PhaseNoLongerRequired { // In that phase, any rollout belongs to an earlier restart.
-		a.restart = status.CurrentRollout
-	}
-	if a.restart != nil {
-		a.stamped = instant.Earliest(a.ended, a.restart.StartedAt.Time)
-		a.changed = instant.Earliest(a.changed, a.stamped)
-	}
-	a.attributes = attributesOf(request, ready.Reason, a.restart)
-	if passed.omitted > 0 {
-		a.attributes = append(a.attributes, attributeWaitsOmitted.Int(passed.omitted))
-	}
-	return a
-}
-
 // attributesOf names what the trace is about and how it ended.
 func attributesOf(request *v1alpha1.KickRequest, reason string, restart *v1alpha1.Rollout) []attribute.KeyValue {
 	status, target := &request.Status, request.Spec.TargetRef
@@ -178,27 +143,44 @@ func attributesOf(request *v1alpha1.KickRequest, reason string, restart *v1alpha
 	return attributes
 }
 
-// export exports the spans of an ended request.
-func (t *Traces) export(a ending) {
-	ctx, root := t.tracer.Start(context.Background(), spanRestart,
-		dated(a.changed), trace.WithAttributes(a.attributes...))
-	for _, cause := range a.request.Status.Causes {
+// export exports the spans of an ended request, from the first change by way of the restart to the end. It keeps these three times in
+// order, although a manual restart may be dated ahead.
+func (t *Traces) export(request *v1alpha1.KickRequest, ready *metav1.Condition, passed History) {
+	status := &request.Status
+	restart, ended := status.CurrentRollout, status.CompletedAt.Time
+	if status.Phase == v1alpha1.PhaseNoLongerRequired { // In that phase, any rollout belongs to an earlier restart.
+		restart = nil
+	}
+	stamped := ended
+	if restart != nil {
+		stamped = instant.Earliest(ended, restart.StartedAt.Time)
+	}
+	changed := stamped
+	for _, cause := range status.Causes {
+		changed = instant.Earliest(changed, cause.ChangedAt.Time)
+	}
+	attributes := attributesOf(request, ready.Reason, restart)
+	if passed.omitted > 0 {
+		attributes = append(attributes, attributeWaitsOmitted.Int(passed.omitted))
+	}
+	ctx, root := t.tracer.Start(context.Background(), spanRestart, dated(changed), trace.WithAttributes(attributes...))
+	for _, cause := range status.Causes {
 		attributes := []attribute.KeyValue{attributeSourceKind.String(string(cause.Kind)), attributeSourceName.String(cause.Name)}
 		if len(cause.Keys) > 0 {
 			attributes = append(attributes, attributeSourceKeys.StringSlice(cause.Keys))
 		}
 		root.AddEvent(eventSourceChanged, dated(cause.ChangedAt.Time), trace.WithAttributes(attributes...))
 	}
-	t.waits(t.span(ctx, spanHeldBack, a.changed, a.stamped), a.states, a.changed, a.stamped)
-	if a.restart != nil {
+	t.waits(t.span(ctx, spanHeldBack, changed, stamped), passed.states, changed, stamped)
+	if restart != nil {
 		// The rollout's own span already covers the state RollingOut.
-		others := slices.DeleteFunc(slices.Clone(a.states), func(s state) bool { return s.reason == v1alpha1.ReasonRollingOut })
-		t.waits(t.span(ctx, spanRollout, a.stamped, a.ended), others, a.stamped, a.ended)
+		others := slices.DeleteFunc(passed.states, func(s state) bool { return s.reason == v1alpha1.ReasonRollingOut })
+		t.waits(t.span(ctx, spanRollout, stamped, ended), others, stamped, ended)
 	}
-	if a.request.Status.Phase == v1alpha1.PhaseFailed {
-		root.SetStatus(codes.Error, a.message)
+	if status.Phase == v1alpha1.PhaseFailed {
+		root.SetStatus(codes.Error, ready.Message)
 	}
-	root.End(dated(a.ended))
+	root.End(dated(ended))
 }
 
 // waits makes a span of each state, as far as it lies between two instants.

@@ -2,6 +2,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,10 +52,7 @@ func ParseCollector(text string) (*url.URL, error) {
 	case endpoint.Path != "" && endpoint.Path != "/", endpoint.RawQuery != "", endpoint.Fragment != "":
 		return nil, errors.New("it has something after the host: OTLP over gRPC has no paths")
 	}
-	port := endpoint.Port()
-	if port == "" {
-		port = defaultCollectorPort
-	}
+	port := cmp.Or(endpoint.Port(), defaultCollectorPort)
 	if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
 		return nil, fmt.Errorf("%s is not a port", port)
 	}

@@ -87,7 +87,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	m.clock = servertime.New(virtualClock{now: func() time.Time { return c.now.Add(m.skew) }})
 	m.clock.AskWith(func(context.Context) error { return m.send(nil, func() error { return nil }) })
 	m.hearDate()
-	kick := must(controllers.New(controllers.Cluster{
+	kick := controllers.New(controllers.Cluster{
 		Client: writer{m: m}, Live: reader{m}, Recorder: c.judge, Registry: prometheus.NewRegistry(), Owners: flux{m}, Budgets: c, Departures: m,
 		Clock:    virtualClock{now: func() time.Time { return c.now }}, // A monotonic clock has no skew.
 		Rollouts: cachedRollouts{m.cache},
@@ -95,7 +95,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 	}, controllers.Options{
 		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: 3 * c.ttl / 2, Workers: 1, Clock: m.clock,
 		Workloads: workloadCache{m.cache},
-	}))
+	})
 	for at, object := range c.objects {
 		m.cache[at] = slim(object)
 	}

@@ -40,32 +40,32 @@ const (
 // MatchConditions returns the conditions of the webhook of that name. The account is the user name of KICK's own service
 // account, whose writes need no judgement.
 func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCondition {
+	notByKICK := condition{Name: "not-by-kick", Expression: "request.userInfo.username != " + strconv.Quote(account)}
 	switch webhook {
 	case KickPolicy:
-		return []admissionregistrationv1.MatchCondition{specWritten(), notOnlySuspended()}
+		return []condition{{Name: "spec-written", Expression: specWritten}, {Name: "not-only-suspended", Expression: notOnlySuspended()}}
 	case KickRequest:
-		return []admissionregistrationv1.MatchCondition{notBy(account), requestWritten()}
+		return []condition{notByKICK, {Name: "spec-or-metadata-written", Expression: requestWritten()}}
 	case Guard:
-		return []admissionregistrationv1.MatchCondition{notBy(account), restartWritten(), noRollback()}
-	case Rollback:
-		return []admissionregistrationv1.MatchCondition{notBy(account), rollback()}
-	case Redirect:
-		return []admissionregistrationv1.MatchCondition{
-			notBy(account),
-			{
-				Name:       "stamp-written",
-				Expression: byKind(instantWritten(), written(workload.RestartedAt)+" || "+written(RancherAnnotation)),
-			},
+		return []condition{
+			notByKICK,
+			{Name: "restart-written", Expression: byKind(instantWritten(), written(workload.RestartedAt))},
+			{Name: "no-rollback", Expression: "!(" + rollback() + ")"},
 		}
+	case Rollback:
+		return []condition{notByKICK, {Name: "rollback", Expression: rollback()}}
+	case Redirect:
+		restart := byKind(instantWritten(), written(workload.RestartedAt)+" || "+written(RancherAnnotation))
+		return []condition{notByKICK, {Name: "stamp-written", Expression: restart}}
 	case Sources:
-		return []admissionregistrationv1.MatchCondition{{
-			Name:       "sources-asked",
-			Expression: fmt.Sprintf("object.?metadata.?annotations[?%q].hasValue() && request.dryRun", SourcesAnnotation),
-		}}
+		asked := fmt.Sprintf("object.?metadata.?annotations[?%q].hasValue() && request.dryRun", SourcesAnnotation)
+		return []condition{{Name: "sources-asked", Expression: asked}}
 	default:
 		return nil
 	}
 }
+
+type condition = admissionregistrationv1.MatchCondition
 
 // NamespaceSelector keeps the guard out of the excluded namespaces, and out of the namespaces that the cluster and KICK need
 // to recover. It is nil for the webhooks of KICK's own kinds.
@@ -84,23 +84,11 @@ func judgesWorkloads(webhook string) bool {
 	return webhook == Guard || webhook == Rollback || webhook == Redirect
 }
 
-func notBy(account string) admissionregistrationv1.MatchCondition {
-	return admissionregistrationv1.MatchCondition{
-		Name:       "not-by-kick",
-		Expression: "request.userInfo.username != " + strconv.Quote(account),
-	}
-}
-
 // specWritten skips labels, annotations, finalizers and owners.
-func specWritten() admissionregistrationv1.MatchCondition {
-	return admissionregistrationv1.MatchCondition{
-		Name:       "spec-written",
-		Expression: `request.operation == "CREATE" || object.?spec != oldObject.?spec`,
-	}
-}
+const specWritten = `request.operation == "CREATE" || object.?spec != oldObject.?spec`
 
 // requestWritten skips the metadata of a request only for users who may write it. So they can label a request while KICK is down.
-func requestWritten() admissionregistrationv1.MatchCondition {
+func requestWritten() string {
 	changed := func(field string) string {
 		return fmt.Sprintf("object.?metadata.?%[1]s != oldObject.?metadata.?%[1]s", field)
 	}
@@ -108,22 +96,16 @@ func requestWritten() admissionregistrationv1.MatchCondition {
 		requests := fmt.Sprintf(`authorizer.group(%q).resource("kickrequests")`, v1alpha1.GroupVersion.Group)
 		return fmt.Sprintf(`!%s.namespace(request.namespace).name(request.name).check(%q).allowed()`, requests, verb)
 	}
-	return admissionregistrationv1.MatchCondition{
-		Name: "spec-or-metadata-written",
-		Expression: fmt.Sprintf("%s || %s && %s || (%s || %s || %s) && %s", specWritten().Expression,
-			changed("ownerReferences"), mayNot("delete"),
-			changed("labels"), changed("annotations"), changed("finalizers"), mayNot("update")),
-	}
+	return fmt.Sprintf("%s || %s && %s || (%s || %s || %s) && %s", specWritten,
+		changed("ownerReferences"), mayNot("delete"),
+		changed("labels"), changed("annotations"), changed("finalizers"), mayNot("update"))
 }
 
 // notOnlySuspended skips a write that only sets spec.suspend to true. This emergency brake has to work while KICK is down.
-func notOnlySuspended() admissionregistrationv1.MatchCondition {
+func notOnlySuspended() string {
 	const same = `%s.?spec.orValue({}).all(field, field == "suspend" || object.?spec[?field] == oldObject.?spec[?field])`
-	return admissionregistrationv1.MatchCondition{
-		Name: "not-only-suspended",
-		Expression: `request.operation == "CREATE" || object.?spec.?suspend != optional.of(true) || !(` +
-			fmt.Sprintf(same, "object") + " && " + fmt.Sprintf(same, "oldObject") + ")",
-	}
+	return `request.operation == "CREATE" || object.?spec.?suspend != optional.of(true) || !(` +
+		fmt.Sprintf(same, "object") + " && " + fmt.Sprintf(same, "oldObject") + ")"
 }
 
 // The annotation restartedAt of the Pod template, now and before.
@@ -148,23 +130,9 @@ func written(annotation workload.Field) string {
 	return now + ".hasValue() && " + now + " != " + before
 }
 
-func restartWritten() admissionregistrationv1.MatchCondition {
-	return admissionregistrationv1.MatchCondition{
-		Name: "restart-written", Expression: byKind(instantWritten(), written(workload.RestartedAt)),
-	}
-}
-
 // rollback matches if an earlier date replaces a later one, as when an old revision comes back. It compares texts, because
 // parsing could fail and refuse the write. KICK writes dates in UTC, whose texts sort by time.
-func rollback() admissionregistrationv1.MatchCondition {
-	return admissionregistrationv1.MatchCondition{
-		Name: "rollback",
-		Expression: byKind(instantSetBack(), stamp+`.orValue("").endsWith("Z") && `+formerStamp+`.orValue("").endsWith("Z") && `+
-			stamp+`.orValue("") < `+formerStamp+`.orValue("")`),
-	}
-}
-
-// noRollback is the negation of rollback.
-func noRollback() admissionregistrationv1.MatchCondition {
-	return admissionregistrationv1.MatchCondition{Name: "no-rollback", Expression: "!(" + rollback().Expression + ")"}
+func rollback() string {
+	return byKind(instantSetBack(), stamp+`.orValue("").endsWith("Z") && `+formerStamp+`.orValue("").endsWith("Z") && `+
+		stamp+`.orValue("") < `+formerStamp+`.orValue("")`)
 }

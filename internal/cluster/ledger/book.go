@@ -51,15 +51,6 @@ type batch struct {
 	err   error
 }
 
-func newBook(store *Store, namespace string) *book { return &book{store: store, namespace: namespace} }
-
-// adopt takes over a ledger object read from the API server.
-func (b *book) adopt(ctx context.Context, object *v1alpha1.KickLedger) {
-	shard := newShard(object.Name)
-	shard.adopt(ctx, object)
-	b.shards = append(b.shards, shard)
-}
-
 func (b *book) get(source deps.Source) *observation.Record {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -82,14 +73,8 @@ func (b *book) keys() []source.Key {
 	return keys
 }
 
-// note changes a record in memory. If another replica has replaced the record, note has the source observed again.
-func (b *book) note(name deps.Source, before, record observation.Record) {
-	if !b.noted(name, before, record) && b.store.Undecided != nil {
-		b.store.Undecided(source.Key{Namespace: b.namespace, Source: name})
-	}
-}
-
-func (b *book) noted(source deps.Source, before, record observation.Record) bool {
+// note changes a record in memory. It reports false if another replica has replaced the record.
+func (b *book) note(source deps.Source, before, record observation.Record) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	shard := b.holder(source)
@@ -203,7 +188,7 @@ func (b *book) write(ctx context.Context, group *batch) error {
 		switch {
 		case apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err):
 			b.reload(ctx, shard)
-		case err != nil && b.store.WriteFailed != nil:
+		case err != nil:
 			b.store.WriteFailed()
 		}
 		if err != nil {
@@ -292,7 +277,7 @@ func (b *book) roomy(planned map[*shard]*content) *shard {
 		if content := planned[shard]; content != nil {
 			records = content.records
 		}
-		if roomy(records) {
+		if len(records) < maxRecords && weightOfAll(records) < maxWeight {
 			return shard
 		}
 	}
@@ -300,7 +285,7 @@ func (b *book) roomy(planned map[*shard]*content) *shard {
 	for n := 1; taken[name]; n++ {
 		name = fmt.Sprintf("%s.%d", b.namespace, n)
 	}
-	shard := newShard(name)
+	shard := &shard{name: name, records: map[deps.Source]observation.Record{}}
 	b.shards = append(b.shards, shard)
 	return shard
 }
@@ -329,7 +314,5 @@ func (b *book) reload(ctx context.Context, shard *shard) {
 		}
 	}
 	b.mu.Unlock()
-	if b.store.Undecided != nil {
-		b.store.Undecided(undecided...)
-	}
+	b.store.Undecided(undecided...)
 }

@@ -41,42 +41,33 @@ func (f *Flusher) Schedule() {
 
 // Start implements manager.Runnable. Only the leader runs it, because only the leader writes the ledger.
 func (f *Flusher) Start(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return f.flushLast(ctx)
-		case <-f.due:
-		}
-		if !f.gather(ctx) {
-			return f.flushLast(ctx)
-		}
+	for f.gather(ctx) {
 		if err := f.ledger.Flush(ctx); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "flush the ledger; will be tried again")
 			f.Schedule()
 		}
 	}
+	// The successor needs the last notes, and this replica still leads.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownFlush)
+	defer cancel()
+	return f.ledger.Leave(ctx)
 }
 
-// gather waits until no more changes are delivered. It reports false at the shutdown.
+// gather waits for a delivered change, and then until no more are delivered. It reports false at the shutdown.
 func (f *Flusher) gather(ctx context.Context) bool {
-	enough, longest := f.clock.After(flushDelay), f.clock.After(longestFlushDelay)
+	var enough, longest <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return false
 		case <-f.due:
-			enough = f.clock.After(flushDelay)
+			if enough = f.clock.After(flushDelay); longest == nil {
+				longest = f.clock.After(longestFlushDelay)
+			}
 		case <-enough:
 			return true
 		case <-longest:
 			return true
 		}
 	}
-}
-
-// flushLast writes what a successor needs at the shutdown, while this replica still leads.
-func (f *Flusher) flushLast(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownFlush)
-	defer cancel()
-	return f.ledger.Leave(ctx)
 }

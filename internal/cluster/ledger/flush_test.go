@@ -24,6 +24,7 @@ func TestDeliveredChangesAreFlushedTogether(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, began := NewFlusher(nil, clock.RealClock{}), time.Now()
+				f.Schedule()
 				go func() {
 					for range tc.changes {
 						time.Sleep(tc.every)

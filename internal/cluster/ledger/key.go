@@ -63,14 +63,13 @@ func (s *Store) KeepKey(ctx context.Context, version string) (KeyFate, error) {
 func (s *Store) loadKey(ctx context.Context) (fingerprint.Key, error) {
 	key, version, err := s.readKey(ctx)
 	if apierrors.IsNotFound(err) {
-		key = newKey()
+		random := make([]byte, fingerprint.KeySize)
+		rand.Read(random) // It never returns an error.
+		key = fingerprint.NewKey(random)
 		version, err = s.storeKey(ctx, key)
 	}
-	if err != nil {
-		return fingerprint.Key{}, err
-	}
 	s.keyVersion = version
-	return key, nil
+	return key, err
 }
 
 // readKey returns the key that is stored and the resourceVersion of its Secret.
@@ -85,12 +84,6 @@ func (s *Store) readKey(ctx context.Context) (key fingerprint.Key, version strin
 			s.namespace, KeySecret, fingerprint.KeySize, keySecretKey)
 	}
 	return fingerprint.NewKey(stored), secret.ResourceVersion, nil
-}
-
-func newKey() fingerprint.Key {
-	random := make([]byte, fingerprint.KeySize)
-	rand.Read(random) // It never returns an error.
-	return fingerprint.NewKey(random)
 }
 
 // storeKey makes the Secret of a key and returns its resourceVersion.

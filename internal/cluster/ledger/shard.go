@@ -43,21 +43,12 @@ type content struct {
 	left int
 }
 
-// roomy reports whether records leave room for another one.
-func roomy(records map[deps.Source]observation.Record) bool {
-	return len(records) < maxRecords && weightOfAll(records) < maxWeight
-}
-
 func weightOfAll(records map[deps.Source]observation.Record) int {
 	weight := 0
 	for source, record := range records {
 		weight += weightOf(source, record)
 	}
 	return weight
-}
-
-func newShard(name string) *shard {
-	return &shard{name: name, records: map[deps.Source]observation.Record{}}
 }
 
 // dirty reports whether delivered changes are noted in memory alone.
@@ -114,9 +105,7 @@ func (s *Store) save(
 		SourceNamespace: namespace,
 		Records:         encodeAll(records),
 	}
-	if s.Written != nil {
-		s.Written()
-	}
+	s.Written()
 	if len(records) == 0 && shard.resourceVersion != "" {
 		precondition := client.Preconditions{ResourceVersion: &shard.resourceVersion}
 		return "", client.IgnoreNotFound(s.writer.Delete(ctx, object, precondition))

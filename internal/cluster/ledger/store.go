@@ -29,11 +29,11 @@ type Store struct {
 	writer    client.Writer
 	namespace string
 
-	// Written counts the writes of ledger objects; it may be nil.
+	// Written counts the writes of ledger objects.
 	Written func()
-	// WriteFailed counts the writes that failed, other than by a lost race; it may be nil.
+	// WriteFailed counts the writes that failed, other than by a lost race.
 	WriteFailed func()
-	// Undecided receives the sources to observe again after another writer changed their records. It may be nil.
+	// Undecided receives the sources to observe again after another writer changed their records.
 	Undecided func(...source.Key)
 
 	// keyLock serializes KeepKey. keyVersion is the last seen resourceVersion of the key's Secret.
@@ -48,7 +48,10 @@ type Store struct {
 
 // NewStore returns a store that keeps its objects in the given namespace. The reader must not be a cache.
 func NewStore(reader client.Reader, writer client.Writer, namespace string) *Store {
-	return &Store{reader: reader, writer: writer, namespace: namespace, books: map[string]*book{}}
+	return &Store{
+		reader: reader, writer: writer, namespace: namespace, books: map[string]*book{},
+		Written: func() {}, WriteFailed: func() {}, Undecided: func(...source.Key) {},
+	}
 }
 
 // Load reads the key and all ledgers, once. It may be called again after an error.
@@ -66,9 +69,11 @@ func (s *Store) Load(ctx context.Context) error {
 	err = eachLedger(ctx, s.reader, s.namespace, func(object *v1alpha1.KickLedger) {
 		name := object.SourceNamespace
 		if books[name] == nil {
-			books[name] = newBook(s, name)
+			books[name] = &book{store: s, namespace: name}
 		}
-		books[name].adopt(ctx, object)
+		shard := &shard{name: object.Name}
+		shard.adopt(ctx, object)
+		books[name].shards = append(books[name].shards, shard)
 	})
 	if err != nil {
 		return fmt.Errorf("load the ledgers: %w", err)
@@ -135,9 +140,11 @@ func (s *Store) Forget(ctx context.Context, key source.Key) error {
 }
 
 // Note changes a record in memory, and a later write makes it durable. Use it only for facts that may be lost, such as a
-// seen version or a delivered change. The note is dropped if the current record is not before.
+// seen version or a delivered change. If the current record is not before, the note is dropped and the source is observed again.
 func (s *Store) Note(key source.Key, before, record observation.Record) {
-	s.book(key.Namespace, true).note(key.Source, before, record)
+	if !s.book(key.Namespace, true).note(key.Source, before, record) {
+		s.Undecided(key)
+	}
 }
 
 // Keys lists all sources on record.
@@ -180,7 +187,7 @@ func (s *Store) book(namespace string, open bool) *book {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.books[namespace] == nil && open {
-		s.books[namespace] = newBook(s, namespace)
+		s.books[namespace] = &book{store: s, namespace: namespace}
 	}
 	return s.books[namespace]
 }

@@ -1,28 +1,23 @@
 package rollouts
 
 import (
+	"cmp"
 	"context"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/optional"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
 func (c *Cache) rolloutChanged(ctx context.Context, before, after any) {
 	for _, object := range []any{before, after} {
-		if r, found := object.(*workload.Rollout); found {
-			w, _ := workload.Of(r)
-			if lender, has := w.Lender(); has {
-				c.Lent(lender)
-			}
+		if r, found := object.(*workload.Rollout); found && r.Lender() != "" {
+			c.Lent(workload.Key{Namespace: r.Namespace, Kind: v1alpha1.Deployment, Name: r.Lender()})
 		}
 	}
-	if after == nil {
-		c.tell(ctx, before, true)
-	} else {
-		c.tell(ctx, after, false)
-	}
+	c.tell(ctx, cmp.Or(after, before), after == nil)
 }
 
 func (c *Cache) setChanged(ctx context.Context, before, after any) {

@@ -181,32 +181,25 @@ func (r *cacheReader) Get(ctx context.Context, key client.ObjectKey, object clie
 	if !ok {
 		return fmt.Errorf("read %T from the cache of sources: it holds their metadata alone", object)
 	}
-	if _, err := r.informers.GetInformer(ctx, object); err != nil {
-		return fmt.Errorf("wait for the first list of sources of kind %s: %w", kind, err)
-	}
-	found, err := r.find(kind, key.String())
+	indexers, err := r.synced(ctx, kind)
 	if err != nil {
 		return err
 	}
-	if found == nil {
-		return apierrors.NewNotFound(schema.GroupResource{Resource: string(kind)}, key.Name)
+	for _, indexer := range indexers {
+		if found, exists, _ := indexer.GetByKey(key.String()); exists { // A store in memory returns no error.
+			object.(*metav1.PartialObjectMetadata).ObjectMeta = found.(*entry).metadata()
+			return nil
+		}
 	}
-	object.(*metav1.PartialObjectMetadata).ObjectMeta = found.metadata()
-	return nil
+	return apierrors.NewNotFound(schema.GroupResource{Resource: string(kind)}, key.Name)
 }
 
-// find returns the entry under a key, or nil. Each watched namespace has an informer of its own.
-func (c *Cache) find(kind v1alpha1.SourceKind, key string) (*entry, error) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for _, indexer := range c.indexers[kind] {
-		object, exists, err := indexer.GetByKey(key)
-		if err != nil {
-			return nil, fmt.Errorf("read the cache of sources of kind %s: %w", kind, err)
-		}
-		if found, ok := object.(*entry); exists && ok {
-			return found, nil
-		}
+// synced returns the indexers of a kind once they have their first list. Each watched namespace has an indexer of its own.
+func (r *cacheReader) synced(ctx context.Context, kind v1alpha1.SourceKind) ([]toolscache.Indexer, error) {
+	if _, err := r.informers.GetInformer(ctx, Metadata(kind)); err != nil {
+		return nil, fmt.Errorf("wait for the first list of sources of kind %s: %w", kind, err)
 	}
-	return nil, nil
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.indexers[kind], nil
 }

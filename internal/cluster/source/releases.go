@@ -53,8 +53,9 @@ func (r *cacheReader) List(ctx context.Context, list client.ObjectList, options 
 		return errors.New("list the cache of sources: it lists metadata within one namespace alone")
 	}
 	kind := v1alpha1.SourceKind(strings.TrimSuffix(records.Kind, "List"))
-	if _, err := r.informers.GetInformer(ctx, Metadata(kind)); err != nil {
-		return fmt.Errorf("wait for the first list of sources of kind %s: %w", kind, err)
+	indexers, err := r.synced(ctx, kind)
+	if err != nil {
+		return err
 	}
 	index, value := toolscache.NamespaceIndex, asked.Namespace
 	if asked.LabelSelector != nil {
@@ -64,9 +65,7 @@ func (r *cacheReader) List(ctx context.Context, list client.ObjectList, options 
 	} else if err := r.indexNamespaces(kind); err != nil {
 		return err
 	}
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	for _, indexer := range r.indexers[kind] {
+	for _, indexer := range indexers {
 		found, err := indexer.ByIndex(index, value)
 		if err != nil {
 			return fmt.Errorf("read the cache of sources of kind %s: %w", kind, err)

@@ -13,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -40,9 +39,7 @@ func (k Key) objectKey() types.NamespacedName {
 
 // Metadata returns an empty object of a source kind that holds metadata alone, for watches and reads of the cache.
 func Metadata(kind v1alpha1.SourceKind) *metav1.PartialObjectMetadata {
-	object := &metav1.PartialObjectMetadata{}
-	object.SetGroupVersionKind(schema.GroupVersionKind{Version: "v1", Kind: string(kind)})
-	return object
+	return &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: string(kind)}}
 }
 
 // KeyOf names the source whose metadata an object of the given kind holds.
@@ -98,12 +95,8 @@ func ownsContent(fields *metav1.FieldsV1) bool {
 	if err := json.Unmarshal(fields.GetRawBytes(), &owned); err != nil {
 		return true
 	}
-	for _, name := range []string{"f:data", "f:stringData", "f:binaryData", "f:type", "f:immutable"} {
-		if _, ok := owned[name]; ok {
-			return true
-		}
-	}
-	return false
+	isOwned := func(name string) bool { return owned[name] != nil }
+	return slices.ContainsFunc([]string{"f:data", "f:stringData", "f:binaryData", "f:type", "f:immutable"}, isOwned)
 }
 
 // Reader reads sources.
@@ -138,11 +131,8 @@ func (r *Reader) Sight(ctx context.Context, key Key, under fingerprint.Key, reco
 	if apierrors.HasStatusCause(err, metav1.CauseTypeResourceVersionTooLarge) {
 		err = r.Live.Get(ctx, key.objectKey(), object) // etcd was set back to an earlier state.
 	}
-	if apierrors.IsNotFound(err) {
-		return observation.Sight{}, false, nil
-	}
 	if err != nil {
-		return observation.Sight{}, false, fmt.Errorf("read %s: %w", key, err)
+		return observation.Sight{}, false, client.IgnoreNotFound(fmt.Errorf("read %s: %w", key, err))
 	}
 	content := kinds[key.Kind].content(object)
 	return observation.Sight{

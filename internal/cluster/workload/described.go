@@ -38,12 +38,9 @@ func Redescribed(before, after client.Object) bool {
 	old, _ := Of(before)
 	now, _ := Of(after)
 	sameOwner := func(a, b metav1.OwnerReference) bool { return a.UID == b.UID }
-	if old.UID() != now.UID() || !maps.Equal(old.Labels(), now.Labels()) ||
-		!sameInstructions(before.GetAnnotations(), after.GetAnnotations()) ||
-		!slices.EqualFunc(before.GetOwnerReferences(), after.GetOwnerReferences(), sameOwner) {
-		return true
-	}
-	return !sameTemplate(&old.template, &now.template)
+	return old.UID() != now.UID() || !maps.Equal(old.Labels(), now.Labels()) ||
+		!sameInstructions(before.GetAnnotations(), after.GetAnnotations()) || !sameTemplate(&old.template, &now.template) ||
+		!slices.EqualFunc(before.GetOwnerReferences(), after.GetOwnerReferences(), sameOwner)
 }
 
 // sameTemplate compares what policies select by, and the sources.

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -88,12 +89,7 @@ func (c *Client) withPrimaries(ctx context.Context, found []*Workload, term stri
 }
 
 // Deployed is the workload that a GitOps tool knows: the target of a Flagger primary, or else the workload itself.
-func (w *Workload) Deployed() *Workload {
-	if w.target != nil {
-		return w.target
-	}
-	return w
-}
+func (w *Workload) Deployed() *Workload { return cmp.Or(w.target, w) }
 
 // ReadsCopyOf reports whether a primary reads Flagger's copy in the place of a source. Changes of that source arrive by a promotion.
 func (w *Workload) ReadsCopyOf(source deps.Source) bool {

@@ -9,32 +9,27 @@ import (
 )
 
 // Stamps returns the values of a template annotation in the workload's own revisions, from any writer. It skips unreadable revisions.
-func (i *Inspection) Stamps(ctx context.Context, annotation string) ([]string, error) {
-	if i.workload.kind.replicaSets {
-		return i.replicaSetStamps(ctx, annotation)
-	}
-	var list appsv1.ControllerRevisionList
-	if err := i.list(ctx, &list); err != nil {
-		return nil, err
-	}
-	var stamps []string
-	for j := range list.Items {
-		if metav1.IsControlledBy(&list.Items[j], i.workload.object) {
-			stamps = appendStamp(stamps, annotation, recorded(list.Items[j].Data.Raw))
+func (i *Inspection) Stamps(ctx context.Context, annotation string) (stamps []string, err error) {
+	add := func(annotations map[string]string) {
+		if stamp, stamped := annotations[annotation]; stamped {
+			stamps = append(stamps, stamp)
 		}
 	}
-	return stamps, nil
-}
-
-func (i *Inspection) replicaSetStamps(ctx context.Context, annotation string) ([]string, error) {
-	if err := i.listReplicaSets(ctx); err != nil {
-		return nil, err
+	var revisions appsv1.ControllerRevisionList
+	if i.workload.kind.replicaSets {
+		err = i.listReplicaSets(ctx)
+	} else {
+		err = i.list(ctx, &revisions)
 	}
-	var stamps []string
 	for j := range i.replicaSets {
-		stamps = appendStamp(stamps, annotation, i.replicaSets[j].Spec.Template.Annotations)
+		add(i.replicaSets[j].Spec.Template.Annotations)
 	}
-	return stamps, nil
+	for j := range revisions.Items {
+		if metav1.IsControlledBy(&revisions.Items[j], i.workload.object) {
+			add(recorded(revisions.Items[j].Data.Raw))
+		}
+	}
+	return stamps, err
 }
 
 // recorded reads the annotations of the Pod template from the data of a ControllerRevision, which is a patch in JSON.
@@ -46,11 +41,4 @@ func recorded(data []byte) map[string]string {
 		return nil
 	}
 	return patch.Spec.Template.Annotations
-}
-
-func appendStamp(stamps []string, annotation string, annotations map[string]string) []string {
-	if stamp, stamped := annotations[annotation]; stamped {
-		stamps = append(stamps, stamp)
-	}
-	return stamps
 }

@@ -57,22 +57,18 @@ func (w *Workload) Lists() bool { return len(w.listed()) > 0 }
 
 // Listers returns the workloads whose annotations for other tools may name a source, from the cache. The policies say whether that counts.
 func (c *Client) Listers(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
-	spelling, err := c.spelling(ctx, namespace, source)
+	spelling, err := c.find(ctx, namespace, listedValue(source))
 	if err != nil {
 		return nil, err
 	}
-	matching, err := c.spelling(ctx, namespace, deps.Source{Kind: source.Kind, Name: anyName})
+	matching, err := c.find(ctx, namespace, listedValue(deps.Source{Kind: source.Kind, Name: anyName}))
 	return slices.DeleteFunc(Union(spelling, matching), func(w *Workload) bool { return w.ReadsCopyOf(source) }), err
 }
 
 // Spelled reports whether the annotation of another tool spells out the name of a source, from the cache.
 func (c *Client) Spelled(ctx context.Context, namespace string, source deps.Source) (bool, error) {
-	spelling, err := c.spelling(ctx, namespace, source)
+	spelling, err := c.find(ctx, namespace, listedValue(source))
 	return len(spelling) > 0, err
-}
-
-func (c *Client) spelling(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
-	return c.find(ctx, namespace, listedValue(source))
 }
 
 // Union appends the workloads of the second list that the first one lacks.

@@ -60,10 +60,10 @@ func (l *ListedRollouts) Get(ctx context.Context, key Key) (*Rollout, error) {
 // In implements Rollouts.
 func (l *ListedRollouts) In(ctx context.Context, namespace string) ([]*Rollout, error) {
 	rollouts, err := l.list(ctx, namespace)
-	if errors.Is(err, ErrRolloutsUnseen) || err == nil && len(rollouts) == 0 {
+	if errors.Is(err, ErrRolloutsUnseen) {
 		return nil, nil
 	}
-	if err != nil {
+	if len(rollouts) == 0 {
 		return nil, err
 	}
 	sets, err := l.replicaSets(ctx, namespace)

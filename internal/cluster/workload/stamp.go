@@ -15,7 +15,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/displaced"
-	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
 // ErrMoved means that the workload changed after it was judged, so nothing was written.
@@ -85,15 +84,9 @@ func sameForDecision(judged, current *Workload) bool {
 	if !judged.cached && judged.kind.restartField.InTemplate() {
 		return judged.state.Paused == current.state.Paused && judged.template.digest == current.template.digest
 	}
-	return judged.Generation() == current.Generation() && maps.Equal(judged.Labels(), current.Labels()) &&
-		progress(judged) == progress(current)
-}
-
-// progress is the state of a rollout without its descriptive fields.
-func progress(w *Workload) rollout.State {
-	state := w.Rollout()
-	state.Message = ""
-	return state
+	before, now := judged.state, current.state
+	before.Message, now.Message = "", "" // The message only describes the progress.
+	return judged.Generation() == current.Generation() && maps.Equal(judged.Labels(), current.Labels()) && before == now
 }
 
 // stampPatch builds a merge patch (RFC 7386) that applies only to this version of the workload.

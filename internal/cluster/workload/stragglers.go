@@ -3,10 +3,12 @@ package workload
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
@@ -42,17 +44,11 @@ func (i *Inspection) down(ctx context.Context, names []string) (down map[string]
 // isDown reports whether a node is not ready, or gone.
 func (i *Inspection) isDown(ctx context.Context, name string) (bool, error) {
 	node := &corev1.Node{}
-	err := i.live.Get(ctx, types.NamespacedName{Name: name}, node)
-	if apierrors.IsNotFound(err) {
-		return true, nil
-	}
-	if err != nil {
+	if err := client.IgnoreNotFound(i.live.Get(ctx, types.NamespacedName{Name: name}, node)); err != nil {
 		return false, fmt.Errorf("read node %s: %w", name, err)
 	}
-	for _, condition := range node.Status.Conditions {
-		if condition.Type == corev1.NodeReady {
-			return condition.Status != corev1.ConditionTrue, nil
-		}
+	ready := func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
 	}
-	return true, nil
+	return !slices.ContainsFunc(node.Status.Conditions, ready), nil
 }

@@ -3,14 +3,12 @@
 package workload
 
 import (
-	"strings"
 	"time"
-
-	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/types"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -109,10 +107,7 @@ func (w *Workload) Writes() []rollout.Write {
 		if entry.Manager == v1alpha1.FieldManager || entry.Subresource != "" || entry.Time == nil {
 			continue
 		}
-		writes = append(writes, rollout.Write{
-			Manager: entry.Manager, At: entry.Time.Time,
-			Template: entry.FieldsV1 != nil && strings.Contains(entry.FieldsV1.GetRawString(), `"f:template"`),
-		})
+		writes = append(writes, rollout.Write{Manager: entry.Manager, At: entry.Time.Time, Template: holds(entry, `"f:template"`)})
 	}
 	return writes
 }
