@@ -45,8 +45,8 @@ func way() *picture.Drawing {
 		if i > 0 {
 			d.Arrow(x-gap+3, top+boxHeight/2, x-3, top+boxHeight/2)
 		}
-		d.Bar(x, top, boxWidth, boxHeight, "plain", "")
-		d.Bar(x, top, boxWidth, 4, s.class, "")
+		d.Bar(picture.Box{X: x, Y: top, Width: boxWidth, Height: boxHeight}, "plain", "")
+		d.Bar(picture.Box{X: x, Y: top, Width: boxWidth, Height: 4}, s.class, "")
 		d.Text(middle, top+28, "title mid", s.title)
 		for j, text := range s.lines {
 			d.Text(middle, top+50+float64(j)*line, "mid", text)

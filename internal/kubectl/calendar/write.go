@@ -139,14 +139,14 @@ func (c Calendar) drawing() *picture.Drawing {
 	for i, day := range c.Days {
 		y := top + float64(i)*row
 		d.Text(left-12, y+16, "end", day.From.Format(dayFormat))
-		d.Bar(left, y+3, 24*hour, row-6, "plain", "")
+		d.Bar(picture.Box{X: left, Y: y + 3, Width: 24 * hour, Height: row - 6}, "plain", "")
 		for _, bar := range day.Open {
 			from, to := minute(bar.From), minute(bar.To)
-			d.Bar(from, y+3, to-from, row-6, "open", c.spanText(bar.Span))
+			d.Bar(picture.Box{X: from, Y: y + 3, Width: to - from, Height: row - 6}, "open", c.spanText(bar.Span))
 		}
 		for _, bar := range day.Frozen { // A freeze is a thin bar, so that it differs from an opening by more than its colour.
 			from, to := minute(bar.From), minute(bar.To)
-			d.Bar(from, y+9, to-from, 6, "deny", frozenLegend)
+			d.Bar(picture.Box{X: from, Y: y + 9, Width: to - from, Height: 6}, "deny", frozenLegend)
 		}
 		if remark := day.remark(); remark != "" {
 			d.Text(left+24*hour+8, y+16, "muted", remark)
@@ -161,15 +161,15 @@ func (c Calendar) drawing() *picture.Drawing {
 }
 
 func (c Calendar) drawLegend(d *picture.Drawing, y float64) {
-	d.Bar(left, y-11, 24, 14, "open", "")
+	d.Bar(picture.Box{X: left, Y: y - 11, Width: 24, Height: 14}, "open", "")
 	d.Text(left+32, y, "muted", "open")
-	d.Bar(left+84, y-11, 24, 14, "plain", "")
+	d.Bar(picture.Box{X: left + 84, Y: y - 11, Width: 24, Height: 14}, "plain", "")
 	d.Text(left+116, y, "muted", "closed")
 	d.Line(left+180, y-12, left+180, y+4, "now")
 	d.Text(left+190, y, "muted", "now")
 	d.Text(left+24*hour, y, "muted end", "times of "+c.Zone.String())
 	if c.frozen() {
-		d.Bar(left+240, y-7, 24, 6, "deny", "")
+		d.Bar(picture.Box{X: left + 240, Y: y - 7, Width: 24, Height: 6}, "deny", "")
 		d.Text(left+272, y, "muted", frozenLegend)
 	}
 }

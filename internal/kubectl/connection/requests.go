@@ -79,7 +79,7 @@ func (c *Cluster) Follow(ctx context.Context, everywhere bool, version string, h
 		})
 		switch {
 		case ctx.Err() != nil:
-			return nil
+			return nil //nolint:nilerr // The caller has ended the watch.
 		case !errors.Is(err, watchtools.ErrWatchClosed): // The API server closes every watch after a while.
 			return err
 		}

@@ -48,7 +48,9 @@ func (p place) cover(groups map[terms][]Workload, all []Workload) (made []Policy
 		for _, w := range chosen {
 			covers = append(covers, w.String())
 		}
-		others := slices.DeleteFunc(slices.Clone(all), func(w Workload) bool { return !w.restartable() || slices.Contains(covers, w.String()) })
+		others := slices.DeleteFunc(slices.Clone(all), func(w Workload) bool {
+			return !w.restartable() || slices.Contains(covers, w.String())
+		})
 		object := agreed.policy(p.name)
 		if agreed.rest {
 			object.Spec.Discovery.WorkloadSelector = selection.allBut(others, chosen)

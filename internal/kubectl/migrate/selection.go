@@ -83,7 +83,9 @@ func valuesOf(key string, workloads []Workload) []string {
 // unused returns a value of ManagedLabel that none of the workloads has or will get.
 func (s *selection) unused(mark string, workloads []Workload) string {
 	return firstFree(mark, func(value string) bool {
-		return slices.ContainsFunc(workloads, func(w Workload) bool { return w.Labels[ManagedLabel] == value || s.given[w.String()] == value })
+		return slices.ContainsFunc(workloads, func(w Workload) bool {
+			return w.Labels[ManagedLabel] == value || s.given[w.String()] == value
+		})
 	})
 }
 

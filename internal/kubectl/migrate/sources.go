@@ -26,7 +26,8 @@ func Consumed(spec *corev1.PodSpec) []deps.Source {
 	}
 	for i := range spec.Volumes {
 		if driver := spec.Volumes[i].CSI; driver != nil && driver.VolumeAttributes["secretProviderClass"] != "" {
-			consumed = append(consumed, deps.Source{Kind: v1alpha1.SecretProviderClass, Name: driver.VolumeAttributes["secretProviderClass"]})
+			class := deps.Source{Kind: v1alpha1.SecretProviderClass, Name: driver.VolumeAttributes["secretProviderClass"]}
+			consumed = append(consumed, class)
 		}
 	}
 	return consumed

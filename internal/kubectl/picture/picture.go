@@ -54,10 +54,15 @@ func (d *Drawing) Text(x, y float64, class, text string) {
 	fmt.Fprintf(&d.body, "<text x=\"%.1f\" y=\"%.1f\"%s>%s</text>\n", x, y, classed(class), escape(text))
 }
 
+// Box is a rectangle.
+type Box struct {
+	X, Y, Width, Height float64
+}
+
 // Bar draws a rectangle with a tooltip.
-func (d *Drawing) Bar(x, y, width, height float64, class, tip string) {
+func (d *Drawing) Bar(box Box, class, tip string) {
 	fmt.Fprintf(&d.body, "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" rx=\"2\"%s>%s</rect>\n",
-		x, y, max(width, 1), height, classed(class), tooltip(tip))
+		box.X, box.Y, max(box.Width, 1), box.Height, classed(class), tooltip(tip))
 }
 
 // classed is the attribute that says how something looks.

@@ -105,7 +105,7 @@ func (t Timeline) drawing() *picture.Drawing {
 func (l Lane) draw(d *picture.Drawing, a axis, y float64) {
 	d.Text(edge, y+20, "", picture.Shorten(l.Workload, longestName))
 	d.Text(edge, y+34, "muted", picture.Shorten(l.Namespace, longestName))
-	d.Bar(a.left, y+16, a.width, 12, "plain", "")
+	d.Bar(picture.Box{X: a.left, Y: y + 16, Width: a.width, Height: 12}, "plain", "")
 	for _, last := range []bool{true, false} { // Bars come first, so that instants are drawn on top.
 		for _, item := range l.Items {
 			if (item.To != nil) == last {
@@ -120,9 +120,9 @@ func (i Item) draw(d *picture.Drawing, a axis, y float64) {
 	x := a.x(i.From)
 	switch i.Kind {
 	case Wait:
-		d.Bar(x, y-6, a.x(*i.To)-x, 12, "wait", tip+" ("+i.length()+")")
+		d.Bar(picture.Box{X: x, Y: y - 6, Width: a.x(*i.To) - x, Height: 12}, "wait", tip+" ("+i.length()+")")
 	case Rollout:
-		d.Bar(x, y-6, a.x(*i.To)-x, 12, "roll", tip+" ("+i.length()+")")
+		d.Bar(picture.Box{X: x, Y: y - 6, Width: a.x(*i.To) - x, Height: 12}, "roll", tip+" ("+i.length()+")")
 	case Change:
 		d.Diamond(x, y, 7, "change", tip)
 	case Stamp:
@@ -144,9 +144,9 @@ func drawLegend(d *picture.Drawing, a axis, y float64) {
 		x += 36 + 6.2*float64(len(label))
 	}
 	next("change", func() { d.Diamond(x+6, y-4, 6, "change", "") })
-	next("wait", func() { d.Bar(x, y-9, 14, 10, "wait", "") })
+	next("wait", func() { d.Bar(picture.Box{X: x, Y: y - 9, Width: 14, Height: 10}, "wait", "") })
 	next("restart", func() { d.Flag(x+6, y+1, 11, "stamp", "") })
-	next("rollout", func() { d.Bar(x, y-9, 14, 10, "roll", "") })
+	next("rollout", func() { d.Bar(picture.Box{X: x, Y: y - 9, Width: 14, Height: 10}, "roll", "") })
 	next("done", func() { d.Circle(x+6, y-4, 5, "good", "") })
 	next("failed", func() { d.Circle(x+6, y-4, 5, "bad", "") })
 	next("schedule opens", func() { d.Diamond(x+6, y-4, 5, "open", "") })
