@@ -39,11 +39,6 @@ func (c Changes) And(others Changes) Changes {
 	return all
 }
 
-// After returns the changes later than the bound.
-func (c Changes) After(bound time.Time) Changes {
-	return c.filter(func(_ deps.Source, at time.Time) bool { return at.After(bound) })
-}
-
 // Until returns the changes no later than the bound.
 func (c Changes) Until(bound time.Time) Changes {
 	return c.filter(func(_ deps.Source, at time.Time) bool { return !at.After(bound) })

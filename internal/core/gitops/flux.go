@@ -183,17 +183,13 @@ func (c Condition) cause() string {
 	return fmt.Sprintf("%s (%s)", c.Reason, c.Message)
 }
 
-// FluxName names a Flux object.
-type FluxName struct{ Kind, Namespace, Name string }
-
-// FluxClaims are the objects that the labels of a workload name as its owners.
-func FluxClaims(w Workload) []FluxName {
-	var claims []FluxName
+// FluxClaims are the objects that the labels of a workload name as its owners. They have only a kind, a namespace and a name.
+func FluxClaims(w Workload) (claims []*FluxObject) {
 	if name := w.Labels[KustomizationLabel]; name != "" {
-		claims = append(claims, FluxName{Kustomization, w.Labels[kustomizationNamespace], name})
+		claims = append(claims, &FluxObject{Kind: Kustomization, Namespace: w.Labels[kustomizationNamespace], Name: name})
 	}
 	if name := w.Labels[HelmReleaseLabel]; name != "" {
-		claims = append(claims, FluxName{HelmRelease, w.Labels[helmReleaseNamespace], name})
+		claims = append(claims, &FluxObject{Kind: HelmRelease, Namespace: w.Labels[helmReleaseNamespace], Name: name})
 	}
 	return claims
 }

@@ -149,12 +149,8 @@ func (f *Facts) fluxClaims() []string {
 		}
 	}
 	for _, claim := range FluxClaims(f.Workload) {
-		known := slices.ContainsFunc(f.Flux.Objects, func(o FluxObject) bool {
-			return FluxName{o.Kind, o.Namespace, o.Name} == claim
-		})
-		if !known {
-			seen = append(seen, fmt.Sprintf("its labels name %s %s/%s, which is %s",
-				claim.Kind, claim.Namespace, claim.Name, f.Flux.nowhere()))
+		if !slices.ContainsFunc(f.Flux.Objects, func(o FluxObject) bool { return o.String() == claim.String() }) {
+			seen = append(seen, fmt.Sprintf("its labels name %s, which is %s", claim, f.Flux.nowhere()))
 		}
 	}
 	return seen

@@ -217,9 +217,6 @@ func (d decision) follow() Step {
 // drain waits for old Pods that shut down.
 func (d decision) drain() (step Step) {
 	message := fmt.Sprintf("old Pods that are still shutting down: %d", len(d.Leaving.Pods))
-	if len(d.Leaving.Pods) == 0 {
-		message = "the new Pods have taken over, and old ones are shutting down"
-	}
 	switch {
 	case !d.Ending.Restarted():
 		step = d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
