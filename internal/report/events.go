@@ -30,9 +30,6 @@ const (
 	EventSourceFlapping = "SourceFlapping"
 	eventNotification   = "NotificationMoved"
 	eventPolicy         = "PolicyMoved"
-	actionNotify        = "Notify"
-	actionRestart       = "Restart"
-	actionEvaluate      = "Evaluate"
 	maxSourcesInMessage = 4
 )
 
@@ -45,10 +42,18 @@ type Events struct {
 const maxNote = 1024
 
 // emit emits an event, as a Warning if a person has to act. It joins the parts of the note by colons, and cuts a note that is too long.
-func (e *Events) emit(regarding, related runtime.Object, warning bool, reason, action string, parts ...string) {
+func (e *Events) emit(regarding, related runtime.Object, warning bool, reason string, parts ...string) {
 	severity := corev1.EventTypeNormal
 	if warning {
 		severity = corev1.EventTypeWarning
+	}
+	action := "Evaluate"
+	switch reason {
+	case EventKicked, EventKickSucceeded, EventKickFailed, EventStampRemoved, EventPodsCrashing,
+		EventBudgetsUnseen, EventImmutableRecreated:
+		action = "Restart"
+	case eventNotification:
+		action = "Notify"
 	}
 	e.Recorder.Eventf(regarding, related, severity, reason, action, "%s", words.Cut(strings.Join(parts, ": "), maxNote))
 }
@@ -63,29 +68,29 @@ func (e *Events) Kicked(workload runtime.Object, request *v1alpha1.KickRequest) 
 	case len(status.History) > 0:
 		record = &status.History[0]
 	}
-	e.emit(workload, request, false, EventKicked, actionRestart, "restarting because of "+Why(record))
+	e.emit(workload, request, false, EventKicked, "restarting because of "+Why(record))
 }
 
 // Transitioned says what a stored status changed, if it is worth an event.
 func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickRequest, reason, message string, stalled bool) {
 	switch phase := request.Status.Phase; {
 	case phase == v1alpha1.PhaseSucceeded:
-		e.emit(workload, request, stalled, EventKickSucceeded, actionRestart, message)
+		e.emit(workload, request, stalled, EventKickSucceeded, message)
 	case reason == v1alpha1.ReasonStampRemoved:
-		e.emit(workload, request, stalled, EventStampRemoved, actionRestart, message)
+		e.emit(workload, request, stalled, EventStampRemoved, message)
 	case phase == v1alpha1.PhaseFailed:
-		e.emit(workload, request, stalled, EventKickFailed, actionRestart, reason, message)
+		e.emit(workload, request, stalled, EventKickFailed, reason, message)
 	case phase == v1alpha1.PhaseNoLongerRequired:
-		e.emit(request, workload, stalled, EventKickNotNeeded, actionEvaluate, reason, message)
+		e.emit(request, workload, stalled, EventKickNotNeeded, reason, message)
 	case reason == v1alpha1.ReasonRestartLoop, reason == v1alpha1.ReasonPodsDisagree,
 		reason == v1alpha1.ReasonReleaseFailed, reason == v1alpha1.ReasonRolloutBlocked:
-		e.emit(workload, request, stalled, EventKickBlocked, actionEvaluate, reason, message)
+		e.emit(workload, request, stalled, EventKickBlocked, reason, message)
 	case reason == v1alpha1.ReasonPodsCrashing:
-		e.emit(workload, request, stalled, EventPodsCrashing, actionRestart, message)
+		e.emit(workload, request, stalled, EventPodsCrashing, message)
 	case stalled:
-		e.emit(request, workload, stalled, EventKickBlocked, actionEvaluate, reason, message)
+		e.emit(request, workload, stalled, EventKickBlocked, reason, message)
 	default:
-		e.emit(request, workload, stalled, EventKickWaiting, actionEvaluate, reason, message)
+		e.emit(request, workload, stalled, EventKickWaiting, reason, message)
 	}
 }
 
@@ -101,30 +106,30 @@ func (e *Events) Delayed(workload runtime.Object, request *v1alpha1.KickRequest)
 	stalled, ready := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled), status.Ready()
 	target := strings.ToLower(string(request.Spec.TargetRef.Kind)) + "/" + request.Spec.TargetRef.Name
 	advice := fmt.Sprintf("; see kubectl kick explain -n %s %s", request.Namespace, target)
-	e.emit(workload, request, stalled, EventKickDelayed, actionEvaluate,
+	e.emit(workload, request, stalled, EventKickDelayed,
 		fmt.Sprintf("the restart because of %s waits %s", sourceList(status.Causes, status.CausesOmitted), end),
 		ready.Reason, ready.Message+advice)
 }
 
 // DryRun says what would have been restarted, and because of which changes.
 func (e *Events) DryRun(workload runtime.Object, request *v1alpha1.KickRequest) {
-	e.emit(request, workload, false, EventKickWaiting, actionEvaluate,
+	e.emit(request, workload, false, EventKickWaiting,
 		v1alpha1.ReasonDryRun, "would restart because of "+sourceList(request.Status.Causes, request.Status.CausesOmitted))
 }
 
 // NotificationMoved says that messages get through, or why they do not.
 func (e *Events) NotificationMoved(notification runtime.Object, reason, message string, stalled bool) {
-	e.emit(notification, nil, stalled, eventNotification, actionNotify, reason, message)
+	e.emit(notification, nil, stalled, eventNotification, reason, message)
 }
 
 // PolicyMoved says that a policy is in force, or why it is not.
 func (e *Events) PolicyMoved(policy runtime.Object, reason, message string, stalled bool) {
-	e.emit(policy, nil, stalled, eventPolicy, actionEvaluate, reason, message)
+	e.emit(policy, nil, stalled, eventPolicy, reason, message)
 }
 
 // SourceFlapping says that the minimum interval has grown, and who writes the sources that keep changing.
 func (e *Events) SourceFlapping(workload runtime.Object, request *v1alpha1.KickRequest, writers string) {
-	e.emit(workload, request, true, EventSourceFlapping, actionEvaluate,
+	e.emit(workload, request, true, EventSourceFlapping,
 		"sources change more often than the minimum interval, so KICK waits longer between restarts; they are written by "+writers)
 }
 
