@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -19,12 +21,22 @@ type selection struct {
 	named  []workload.Key
 	kinds  []v1alpha1.WorkloadKind
 	labels labels.Selector
+	// everywhere extends kinds and labels to all namespaces.
+	everywhere bool
+}
+
+func parseSelector(selector string) (labels.Selector, error) {
+	parsed, err := labels.Parse(selector)
+	if err != nil {
+		return nil, fmt.Errorf("-l %q is no label selector: write one such as app=web: %w", selector, err)
+	}
+	return parsed, nil
 }
 
 // parseSelection reads KIND/NAME..., or KIND[,KIND] with any number of names, and the flags -l and --all.
 func parseSelection(namespace string, arguments []string, selector string, all bool) (chosen selection, err error) {
-	if chosen.labels, err = labels.Parse(selector); err != nil {
-		return chosen, fmt.Errorf("-l %q is no label selector: write one such as app=web: %w", selector, err)
+	if chosen.labels, err = parseSelector(selector); err != nil {
+		return chosen, err
 	}
 	flagged := all || !chosen.labels.Empty()
 	switch {
@@ -85,14 +97,35 @@ func (c *selection) read(ctx context.Context, cluster *connection.Cluster) (targ
 	if len(c.named) > 0 {
 		return targets, err
 	}
-	targets, err = cluster.Workloads().InNamespace(ctx, cluster.Namespace)
+	targets, err = cluster.Workloads().InNamespace(ctx, string(cluster.In(c.everywhere)))
 	targets = slices.DeleteFunc(targets, func(w *workload.Workload) bool {
 		return !slices.Contains(c.kinds, w.Key.Kind) || !c.labels.Matches(w.Labels())
 	})
-	if err == nil && len(targets) == 0 {
-		err = fmt.Errorf("no workload of namespace %s matches", cluster.Namespace)
+	switch {
+	case err != nil, len(targets) > 0:
+		return targets, err
+	case c.everywhere:
+		return nil, errors.New("no workload of any namespace matches")
+	default:
+		return nil, fmt.Errorf("no workload of namespace %s matches", cluster.Namespace)
 	}
-	return targets, err
+}
+
+// keys returns the named workloads, whether they exist or not, or else those that match.
+func (c *selection) keys(ctx context.Context, cluster *connection.Cluster) (keys []workload.Key, err error) {
+	if len(c.named) > 0 {
+		return c.named, nil
+	}
+	if slices.Contains(c.kinds, v1alpha1.ArgoRollout) { // A list of workloads leaves out the Rollouts that the user may not see.
+		if err := cluster.Client.List(ctx, &workload.RolloutList{}, cluster.In(c.everywhere), client.Limit(1)); apierrors.IsForbidden(err) {
+			return nil, fmt.Errorf("cannot check whether Rollouts match; to leave them out, write deploy,sts,ds before -l: %w", err)
+		}
+	}
+	targets, err := c.read(ctx, cluster)
+	for _, target := range targets {
+		keys = append(keys, target.Key)
+	}
+	return keys, err
 }
 
 // parseWorkload reads KIND/NAME or KIND NAME.

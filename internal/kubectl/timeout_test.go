@@ -4,8 +4,6 @@ import (
 	"context"
 	"strings"
 	"testing"
-
-	"github.com/kick-dev/kick/internal/cluster/workload"
 )
 
 func TestAWaitTellsATimeoutFromAnInterrupt(t *testing.T) {
@@ -14,7 +12,7 @@ func TestAWaitTellsATimeoutFromAnInterrupt(t *testing.T) {
 	interrupted, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	for want, ctx := range map[string]context.Context{"timed out waiting for ": expired, "interrupted while waiting for ": interrupted} {
-		got := gaveUp(ctx, workload.Key{Name: "web"}, "RollingOut").Error()
+		got := gaveUp(ctx, "deployment/web", "RollingOut").Error()
 		if !strings.HasPrefix(got, want) || !strings.HasSuffix(got, "last state: RollingOut") {
 			t.Errorf("got %q, want %q and the last state", got, want)
 		}

@@ -1,95 +1,209 @@
 package kubectl
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/resourceversion"
 	watchtools "k8s.io/client-go/tools/watch"
 
-	"github.com/kick-dev/kick/api/v1alpha1"
-	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/assess"
-	"github.com/kick-dev/kick/internal/core/csi"
-	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/stored"
-	"github.com/kick-dev/kick/internal/kubectl/connection"
-	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
-	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
 
+// waitOptions are the flags of the command wait.
+type waitOptions struct {
+	selector           string
+	everywhere, strict bool
+	timeout            time.Duration
+	changedSince       pastTime
+}
+
+const waitHelp = `Waits until the Pods of each workload have every change of its Secrets and ConfigMaps that was made before the call, and
+until an earlier manual restart is complete. It fails if a restart fails, if no policy selects a workload, or if --timeout ends.
+The last line of a workload names the Pods that KICK cannot verify. With --strict, such Pods make it fail.
+
+A value from an external store reaches the cluster later, through a copied Secret or the Secrets Store CSI driver. Set
+--changed-since to the time of your change in the store. Then wait also needs at least one source of each workload to have
+changed since that time, and every Pod to have mounted its CSI volumes since. It names the sources that have changed.`
+
 func newWait(p *plugin) *cobra.Command {
-	var timeout time.Duration
-	var strict bool
+	var options waitOptions
 	cmd := &cobra.Command{
-		Use:   "wait KIND/NAME",
-		Short: "Wait until the Pods of a workload carry every change made so far",
-		Long: "Waits until every change of the sources of a workload that was made before the call, and a restart that was asked\n" +
-			"for before it, is carried by the running Pods or needs no restart. A change that KICK has not read yet counts, too;\n" +
-			"changes after the call do not. It fails if the restart fails, if nobody manages the workload, and if --timeout ends.\n" +
-			"The last line names the Pods of which KICK claims nothing. Use --strict before you revoke old credentials.",
-		Example: "  kubectl create secret generic db --from-env-file=db.env --dry-run=client -o yaml | kubectl apply -f -\n" +
-			"  kubectl kick wait deployment/web --timeout 10m",
-		Args: cobra.RangeArgs(1, 2),
-		RunE: p.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
-			ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(timeout, 0))
+		Use:   "wait (KIND/NAME... | [KIND[,KIND]] -l SELECTOR)",
+		Short: "Wait until the Pods of workloads have the changes made so far",
+		Long:  waitHelp,
+		Example: "  kubectl kick wait deployment/web statefulset/orders --timeout 10m\n" +
+			"  kubectl kick wait -A -l team=shop --strict --changed-since 2026-11-30T04:12:00Z",
+		Args: func(cmd *cobra.Command, arguments []string) error {
+			if _, err := options.workloads("", arguments); err != nil {
+				return withUsage(cmd, err)
+			}
+			return nil
+		},
+		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
+			ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(options.timeout, 0))
 			defer cancel()
-			return waitFor(ctx, s, key, strict)
+			return waitForWorkloads(ctx, s, options, arguments)
 		}),
 	}
-	durationFlag(cmd, &timeout, "timeout", 0, "How long to wait; 0 for as long as it takes")
-	cmd.Flags().BoolVar(&strict, "strict", false, "Fail if some Pod may still run with old content, such as one below a partition")
+	flags := cmd.Flags()
+	flags.StringVarP(&options.selector, "selector", "l", "", "Wait for the workloads with these labels")
+	flags.BoolVarP(&options.everywhere, "all-namespaces", "A", false, "With -l, look at all namespaces")
+	flags.BoolVar(&options.strict, "strict", false, "Fail if some Pod may still run with old content, such as one below a partition")
+	flags.Var(&options.changedSince, "changed-since", "Also wait for a change since this time, such as 2026-11-30T04:12:00Z or 10m (ago)")
+	durationFlag(cmd, &options.timeout, "timeout", 0, "How long to wait; 0 for as long as it takes")
 	return cmd
 }
 
-// pollInterval is the time between two checks of the workload.
+// workloads reads the arguments. A kind alone is refused, because an empty variable in a script would otherwise change the question.
+func (o waitOptions) workloads(namespace string, arguments []string) (selection, error) {
+	if len(arguments) == 0 && o.selector == "" {
+		return selection{}, errors.New("wait needs a workload, such as deployment/web, or -l SELECTOR")
+	}
+	chosen, err := parseSelection(namespace, arguments, "", len(arguments) == 0)
+	switch named := len(chosen.named) > 0; {
+	case err != nil:
+		return chosen, err
+	case named && o.selector != "":
+		return chosen, errors.New("names cannot be combined with -l: leave out the names or the flag")
+	case named && o.everywhere:
+		return chosen, errors.New("a workload is named within one namespace: write -n NAMESPACE, or use -A with -l")
+	case named:
+		return chosen, nil
+	}
+	if chosen.labels, err = parseSelector(o.selector); err == nil && chosen.labels.Empty() {
+		err = errors.New("the names of the workloads are missing: write KIND/NAME, such as deployment/web, or -l SELECTOR")
+	}
+	chosen.everywhere = o.everywhere
+	return chosen, err
+}
+
+// pollInterval is the time between two rounds of checks.
 const pollInterval = time.Second
 
-func waitFor(ctx context.Context, s *session, key workload.Key, strict bool) error {
-	w, err := newWaiter(ctx, s, key)
+// mostFailures limits the failures that the error of a wait repeats.
+const mostFailures = 20
+
+// waitGroup waits for several workloads. The failure of one does not end the wait for the others.
+type waitGroup struct {
+	*session
+	options waitOptions
+	// began is the moment of the call. since is the time of --changed-since, zero without that flag.
+	began, since time.Time
+	several      bool
+	inspectors   map[string]*inspect.Inspector
+	open         []*waiter
+	failures     []error
+}
+
+func waitForWorkloads(ctx context.Context, s *session, options waitOptions, arguments []string) error {
+	chosen, err := options.workloads(s.Namespace, arguments)
 	if err != nil {
 		return err
 	}
-	if key != w.key {
-		s.say("%s: its template runs as %s", shown(key), shown(w.key))
-		key = w.key
+	keys, err := chosen.keys(ctx, s.Cluster)
+	if err != nil {
+		return err
 	}
-	last := ""
-	for {
+	g := &waitGroup{session: s, options: options, began: s.Now(), several: len(keys) > 1, inspectors: map[string]*inspect.Inspector{}}
+	if g.since, err = options.changedSince.before(g.began); err != nil {
+		return err
+	}
+	for _, key := range keys {
+		g.fail(key, g.add(ctx, key))
+	}
+	for g.poll(ctx); len(g.open) > 0 && ctx.Err() == nil; {
+		select {
+		case <-ctx.Done():
+		case <-time.After(pollInterval):
+			g.poll(ctx)
+		}
+	}
+	for _, w := range g.open {
+		g.failures = append(g.failures, gaveUp(ctx, g.name(w.key), w.last))
+	}
+	if more := len(g.failures) - mostFailures; more > 0 {
+		g.failures = append(g.failures[:mostFailures], fmt.Errorf("and %d more", more))
+	}
+	return errors.Join(g.failures...)
+}
+
+// add begins the wait for a workload, or for the Rollout that has all its Pods.
+func (g *waitGroup) add(ctx context.Context, key workload.Key) error {
+	if g.inspectors[key.Namespace] == nil {
+		if err := checkWatched(ctx, g.Cluster, key.Namespace); err != nil {
+			return err
+		}
+		inspector, err := inspect.New(ctx, g.Cluster, key.Namespace)
+		if err != nil {
+			return err
+		}
+		g.inspectors[key.Namespace] = inspector
+	}
+	w := &waiter{cluster: g.Cluster, inspector: g.inspectors[key.Namespace], key: key, began: g.began, since: g.since}
+	if err := w.begin(ctx); err != nil {
+		return err
+	}
+	if key != w.key {
+		g.say("%s: its template runs as %s", g.name(key), shown(w.key))
+	}
+	if !slices.ContainsFunc(g.open, func(other *waiter) bool { return other.key == w.key }) {
+		g.open = append(g.open, w)
+	}
+	return nil
+}
+
+// poll checks each open workload once, and prints what is new.
+func (g *waitGroup) poll(ctx context.Context) {
+	g.open = slices.DeleteFunc(g.open, func(w *waiter) bool {
 		seen, err := w.check(ctx)
 		switch {
 		case ctx.Err() != nil:
-			return gaveUp(ctx, key, last)
+			return false
 		case err != nil:
-			return err
+			g.fail(w.key, err)
 		case seen.over:
-			return seen.tell(s, key, w.began, strict)
-		case seen.line != last:
-			s.say("%s", seen.line)
-			last = seen.line
+			g.fail(w.key, seen.tell(g.session, g.name(w.key), g.began, g.options.strict))
+		case seen.line != w.last && g.several:
+			g.say("%s: %s", g.name(w.key), seen.line)
+		case seen.line != w.last:
+			g.say("%s", seen.line)
 		}
-		select {
-		case <-ctx.Done():
-			return gaveUp(ctx, key, last)
-		case <-time.After(pollInterval):
-		}
-	}
+		w.last = seen.line
+		return seen.over || err != nil
+	})
 }
 
-func gaveUp(ctx context.Context, key workload.Key, last string) error {
-	if last == "" {
-		return fmt.Errorf("%s waiting for %s before anything was known", whyStopped(ctx), shown(key))
+// fail records the error of a workload, if there is one. It shows at once, since the wait for the others may be long.
+func (g *waitGroup) fail(key workload.Key, err error) {
+	if err == nil {
+		return
 	}
-	return fmt.Errorf("%s waiting for %s; this cancels no restart; last state: %s", whyStopped(ctx), shown(key), last)
+	if g.several {
+		g.say("%s: failed: %v", g.name(key), err)
+	}
+	if g.options.everywhere {
+		err = fmt.Errorf("namespace %s: %w", key.Namespace, err)
+	}
+	g.failures = append(g.failures, err)
+}
+
+func (g *waitGroup) name(key workload.Key) string {
+	if g.options.everywhere {
+		return shown(key) + " in namespace " + key.Namespace
+	}
+	return shown(key)
+}
+
+func gaveUp(ctx context.Context, name, last string) error {
+	if last == "" {
+		return fmt.Errorf("%s waiting for %s before anything was known", whyStopped(ctx), name)
+	}
+	return fmt.Errorf("%s waiting for %s; this cancels no restart; last state: %s", whyStopped(ctx), name, last)
 }
 
 // whyStopped tells the end of --timeout from an interrupt.
@@ -98,172 +212,4 @@ func whyStopped(ctx context.Context) string {
 		return "timed out"
 	}
 	return "interrupted while"
-}
-
-// waiter waits for the changes that were made before it was created.
-type waiter struct {
-	cluster   *connection.Cluster
-	inspector *inspect.Inspector
-	key       workload.Key
-	uid       types.UID
-	began     time.Time
-	// written holds the versions of the sources at the first answer, which came at writtenAt.
-	written   map[deps.Source]string
-	writtenAt time.Time
-	// manual is the awaited restart by hand. redirected is true while that restart is on its way to the request.
-	manual     *v1alpha1.ManualRestart
-	redirected bool
-	// awaited holds the awaited changes. It is nil until KICK has read all versions in written.
-	awaited *assess.Observed
-}
-
-// checkWatched fails if no KICK watches the namespace, because the wait would never end.
-func checkWatched(ctx context.Context, cluster *connection.Cluster, namespace string) error {
-	switch installed, err := cluster.Manager(ctx); {
-	case apierrors.IsForbidden(err):
-		return nil // KICK's answer about the sources will show it.
-	case err != nil:
-		return err
-	case installed == nil:
-		return fmt.Errorf("no KICK is in namespace %s; if it is elsewhere, say so with --kick-namespace", cluster.KickNamespace)
-	case !installed.Watches(namespace):
-		return installation.NotWatched(namespace)
-	default:
-		return nil
-	}
-}
-
-func newWaiter(ctx context.Context, s *session, key workload.Key) (*waiter, error) {
-	if err := checkWatched(ctx, s.Cluster, key.Namespace); err != nil {
-		return nil, err
-	}
-	inspector, err := inspect.New(ctx, s.Cluster, key.Namespace)
-	if err != nil {
-		return nil, err
-	}
-	w := &waiter{cluster: s.Cluster, inspector: inspector, key: key, began: s.Now()}
-	target, err := s.Workload(ctx, key)
-	if err != nil {
-		return nil, err
-	}
-	if runner, _ := s.Workloads().StandIn(ctx, target); runner != nil { // The first check meets the same error.
-		target, w.key = runner, runner.Key
-	}
-	w.uid = target.UID()
-	present, err := s.Request(ctx, target)
-	if present != nil {
-		w.manual = present.Spec.Manual
-	}
-	w.redirected = redirecting(target, present)
-	return w, err
-}
-
-// check reads the workload once.
-func (w *waiter) check(ctx context.Context) (checkResult, error) {
-	if err := w.inspector.ReloadLedger(ctx); err != nil {
-		return checkResult{}, err
-	}
-	target, err := w.cluster.Workload(ctx, w.key)
-	if err != nil {
-		return checkResult{}, err
-	}
-	if target.UID() != w.uid {
-		return checkResult{}, fmt.Errorf("%s was deleted and recreated during the wait", shown(w.key))
-	}
-	input, err := w.inspector.Gather(ctx, target)
-	if err != nil {
-		return checkResult{}, err
-	}
-	gathered := input.Facts
-	if !gathered.Scope.Managed() {
-		return checkResult{}, fmt.Errorf("%s, so KICK brings no change to its Pods", notManaged(w.key))
-	}
-	if found := assess.Of(input.Status(), &gathered, input.Settings.TTL, w.cluster.Now()); found.TemplateUsedElsewhere {
-		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", shown(w.key), found.Sentence())
-	}
-	if input.PodsUnseen {
-		return checkResult{}, fmt.Errorf("cannot check whether Pods carry the changes: %s", strings.Join(input.Unseen, "; "))
-	}
-	if missing, err := w.learnChanges(ctx, target, gathered.Mounts); missing != "" || err != nil {
-		return checkResult{line: missing}, err
-	}
-	if w.followManual(target, input); w.redirected {
-		return checkResult{line: "KICK has yet to take up the redirected restart"}, nil
-	}
-	result, err := w.conclude(input)
-	result.typos = deps.Typos(target.Described().Annotations, target.Described().PodAnnotations)
-	return result, err
-}
-
-// followManual picks up a redirected restart once it is in the request, and drops a withdrawn restart.
-func (w *waiter) followManual(target *workload.Workload, input explain.Input) {
-	if w.redirected || input.Facts.Manual == nil {
-		w.manual = input.Facts.Manual
-	}
-	w.redirected = w.redirected && redirecting(target, input.Request)
-}
-
-// learnChanges sets the awaited changes once KICK has read the awaited versions. Until then it says what is missing.
-func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload, mounts []csi.Finding) (missing string, err error) {
-	if w.awaited != nil {
-		return "", nil
-	}
-	readings, runs, err := w.inspector.Readings(ctx, target)
-	if errors.Is(err, inspect.ErrNoAnswer) {
-		w.writtenAt = w.cluster.Now() // KICK reads nothing meanwhile.
-		return err.Error(), nil
-	}
-	if err != nil {
-		return "", err
-	}
-	if w.written == nil {
-		w.written, w.writtenAt = map[deps.Source]string{}, w.cluster.Now()
-		for _, reading := range readings {
-			w.written[reading.Source] = reading.Written
-		}
-	}
-	for _, reading := range readings {
-		if !w.reached(reading, runs) {
-			return fmt.Sprintf("KICK has yet to read the %s %s", reading.Source.Kind, reading.Source.Name), nil
-		}
-	}
-	w.awaited = facts.ObservedIn(readings)
-	for _, mount := range mounts {
-		if !mount.ChangedAt.IsZero() {
-			w.awaited.Changes[mount.Class.Source] = mount.ChangedAt
-		}
-	}
-	return "", nil
-}
-
-// reached reports whether KICK has read the awaited version of a source or a later one. KICK records a change of content at once.
-// It does not record a change of labels or annotations, so the record may keep an older version for good.
-func (w *waiter) reached(reading facts.Reading, runs bool) bool {
-	version, awaited := w.written[reading.Source]
-	if order, err := resourceversion.CompareResourceVersion(reading.Read, version); !awaited || err == nil && order >= 0 {
-		return true
-	}
-	return reading.Read != "" && runs && w.cluster.Now().After(w.writtenAt.Add(inspect.AssumeReadAfter))
-}
-
-// conclude prints the assessment of the awaited changes. Later changes do not count.
-func (w *waiter) conclude(input explain.Input) (checkResult, error) {
-	status, wish := input.Status(), w.manual
-	if status != nil { // A later restart by hand may have replaced the awaited one.
-		wish = cmp.Or(stored.CoveringWish(status, wish), wish)
-	}
-	awaited := input.Facts.Concerning(*w.awaited, wish)
-	review := assess.Of(status, &awaited, input.Settings.TTL, w.cluster.Now()).Review()
-	switch delivery := review.Delivery(); {
-	case delivery == assess.Delivered:
-		return delivered(input, review), nil
-	case delivery == assess.Undeliverable:
-		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", shown(w.key), progress(input.Request))
-	case status != nil && !status.Phase.Terminal():
-		return checkResult{line: progress(input.Request)}, nil
-	case len(review.Lacked) == 0 && len(review.Leaving.Pods) > 0:
-		return checkResult{line: fmt.Sprintf("old Pods that are still shutting down: %d", len(review.Leaving.Pods))}, nil
-	default:
-		return checkResult{line: "some Pod lacks a change: KICK has yet to take it up, or waits for the end of a rollout"}, nil
-	}
 }

@@ -19,7 +19,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
-	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -47,7 +46,7 @@ func waitOn(t *testing.T, objects ...client.Object) (string, error) {
 	s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(objects...).Build(), time.Unix(0, 0), &out, &out)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*pollInterval/2)
 	defer cancel()
-	err := waitFor(ctx, s, workload.Key{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}, false)
+	err := waitForWorkloads(ctx, s, waitOptions{}, []string{"deployment/web"})
 	return out.String(), err
 }
 
@@ -131,6 +130,26 @@ func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
 		seen, err := w.conclude(explain.Input{Facts: facts})
 		if err != nil || seen.over != over || !over && !strings.Contains(seen.line, "shutting down: 1") {
 			t.Errorf("to be gone by %s: %+v, %v", leavesBy, seen, err)
+		}
+	}
+}
+
+func TestWaitRefusesWhatNamesNoWorkloads(t *testing.T) {
+	for want, tc := range map[string]struct {
+		options   waitOptions
+		arguments []string
+	}{
+		"wait needs a workload":        {waitOptions{everywhere: true}, nil},
+		"names of the workloads":       {waitOptions{}, []string{"deployment"}},
+		"or -l SELECTOR":               {waitOptions{selector: " "}, nil},
+		"is no label selector":         {waitOptions{selector: "a b"}, nil},
+		"cannot be combined with -l":   {waitOptions{selector: "a=b"}, []string{"deployment/web"}},
+		"named within one namespace":   {waitOptions{everywhere: true}, []string{"deployment/web"}},
+		"no workload of any namespace": {waitOptions{everywhere: true, selector: "a=b"}, nil},
+	} {
+		s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), time.Unix(0, 0), io.Discard, io.Discard)
+		if err := waitForWorkloads(t.Context(), s, tc.options, tc.arguments); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/words"
@@ -21,44 +20,54 @@ type checkResult struct {
 	leftOut, unfollowed []deps.Source
 	// warnings name the annotations that have no effect. typos are those among them that were meant to declare a source.
 	warnings, typos []string
-	line            string
+	// mountsCSI is true if KICK follows a volume of the Secrets Store CSI driver. proof says how --changed-since is met.
+	mountsCSI   bool
+	proof, line string
 }
 
 func delivered(input explain.Input, review assess.Review) checkResult {
 	return checkResult{
 		over: true, excepted: review.Except.Any(), assumed: review.Assumed, leftOut: input.LeftOut(), unfollowed: review.Unfollowed,
-		warnings: input.Warnings, line: review.Sentence(),
+		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: review.Sentence(),
 	}
 }
 
 // tell ends a wait that began at some time. It claims nothing for a source that KICK has not judged.
-func (r checkResult) tell(s *session, key workload.Key, began time.Time, strict bool) error {
+func (r checkResult) tell(s *session, name string, began time.Time, strict bool) error {
 	doubt := r.doubt()
 	if strict && doubt != "" {
-		return fmt.Errorf("some Pods of %s may run with old content: %s", shown(key), doubt)
+		return fmt.Errorf("some Pods of %s may run with old content: %s", name, doubt)
 	}
 	for _, warning := range r.warnings {
-		s.say("%s: warning: %s", shown(key), warning)
+		s.say("%s: warning: %s", name, warning)
 	}
 	if len(r.assumed) > 0 {
-		s.say("%s: %s", shown(key), r.onTrust())
+		s.say("%s: %s", name, r.onTrust())
 		if !r.excepted {
 			r.line = "nothing is left to wait for" // The request's sentence is about its own changes, and would read as a proof.
 		}
 	}
-	claim := "the Pods carry every change made before " + began.UTC().Format(time.RFC3339)
+	claim := "the Pods carry every change made before " + utc(began)
+	if r.mountsCSI {
+		claim = "the Pods have what the CSI driver last fetched, and their Secrets and ConfigMaps as of " + utc(began)
+	}
 	switch {
 	case len(r.unfollowed) > 0:
-		s.say("%s: KICK does not follow the sources that only the Pods name: %s", shown(key), someSources(r.unfollowed))
+		s.say("%s: KICK does not follow the sources that only the Pods name: %s", name, someSources(r.unfollowed))
 	case doubt != "":
 	case len(r.leftOut) > 0:
-		s.say("%s: %s, except in the sources that do not count: %s", shown(key), claim, someSources(r.leftOut))
+		s.say("%s: %s, except in the sources that do not count: %s", name, claim, someSources(r.leftOut))
 	case len(r.warnings) > 0:
-		s.say("%s: %s, in the sources that KICK follows", shown(key), claim)
+		s.say("%s: %s, in the sources that KICK follows", name, claim)
 	default:
-		s.say("%s: %s", shown(key), claim)
+		s.say("%s: %s", name, claim)
 	}
-	s.say("%s: %s", shown(key), r.line)
+	if r.proof != "" {
+		s.say("%s: %s", name, r.proof)
+	} else if r.mountsCSI {
+		s.say("%s: KICK cannot see a change in the store that the driver has not fetched; --changed-since TIME waits for it", name)
+	}
+	s.say("%s: %s", name, r.line)
 	return nil
 }
 

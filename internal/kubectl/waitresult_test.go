@@ -11,7 +11,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
-	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -61,7 +60,7 @@ func TestWaitClaimsNothingForSourcesThatKICKHasNotJudged(t *testing.T) {
 			}
 			seen.typos = tc.typos
 			var out bytes.Buffer
-			s, key := sessionOn(nil, noon, &out, &out), workload.Key{Kind: v1alpha1.Deployment, Name: "web"}
+			s, key := sessionOn(nil, noon, &out, &out), "deployment/web"
 			err = seen.tell(s, key, noon, false)
 			if said := out.String(); err != nil || !strings.Contains(said, tc.says) || strings.Contains(said, claim) != tc.claims {
 				t.Errorf("it says\n%s%v", said, err)

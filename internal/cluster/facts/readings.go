@@ -17,6 +17,8 @@ import (
 // Reading says how far KICK has read a source. It holds nothing that is derived from content.
 type Reading struct {
 	Source deps.Source `json:"source"`
+	// Missing is true if the workload requires the source, and it does not exist. The other fields are empty then.
+	Missing bool `json:"missing,omitempty"`
 	// Written is the present version of the source. Read is the version in the ledger, empty without a record.
 	Written string `json:"written"`
 	Read    string `json:"read,omitempty"`
@@ -35,7 +37,7 @@ type Reading struct {
 	FoundAt time.Time `json:"foundAt,omitzero"`
 }
 
-// Readings returns the readings of the sources that exist and count for a workload.
+// Readings returns the readings of the sources that count for a workload, and of the required ones that are missing.
 func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading, error) {
 	scope, err := s.Of(ctx, w)
 	if err != nil {
@@ -51,6 +53,9 @@ func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading,
 		metadata, err := s.Sources.Metadata(ctx, key)
 		if err != nil {
 			return nil, err
+		}
+		if metadata == nil && reference.Required {
+			readings = append(readings, Reading{Source: key.Source, Missing: true})
 		}
 		if metadata == nil || !scope.AdmitsSource(source.Described(reference, metadata)) {
 			continue

@@ -35,6 +35,8 @@ type Finding struct {
 	Stale []string
 	// Doubt says why a rotation could go unnoticed, empty if it cannot.
 	Doubt string
+	// MountedSince is when the oldest Pod that mounts the class was scheduled, even a terminating one. It is zero for none.
+	MountedSince time.Time
 
 	// spared names the Pods that came before ChangedAt, and run on the files that their own status shows.
 	spared []string
@@ -60,6 +62,9 @@ func Judge(class deps.Reference, w Workload, report Report) Finding {
 	awaited := stored.Changes(request.Causes)[class.Source]
 	for i := range w.Pods {
 		m, mounts := mountOf(&w.Pods[i], class.Source, statuses[w.Pods[i].UID])
+		if mounts {
+			f.MountedSince = instant.Earliest(f.MountedSince, m.ScheduledAt)
+		}
 		if !mounts || m.Terminating() { // A Pod that shuts down is judged by its age, since it may never rotate.
 			continue
 		}
