@@ -56,7 +56,7 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 	} else if record.Keys == nil && len(reference.RequiredKeys) > 0 {
 		observed.Unchecked = append(observed.Unchecked, reference)
 	}
-	reading, keys := readingOf(g.Facts.Scope, reference, metadata, record)
+	reading, keys := ReadingOf(g.Facts.Scope, reference, metadata, record)
 	reading.addTo(observed)
 	observed.Keys[name], observed.Writers[name], observed.Renewals[name] = keys, source.Writers(metadata), record.Renewals(reference)
 	reference.Whole = keys == nil

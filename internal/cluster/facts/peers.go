@@ -90,7 +90,7 @@ func (g *Gathering) shared(ctx context.Context, key source.Key, around *neighbou
 			peer.Request = &v1alpha1.KickRequest{} // It is about to get one.
 		}
 		if peer.Request != nil && consumer.Scope.Trusts() {
-			reading, _ := readingOf(consumer.Scope, peer.Reference, metadata, record)
+			reading, _ := ReadingOf(consumer.Scope, peer.Reference, metadata, record)
 			peer.Trusts = len(assess.Trusted(&peer.Request.Status, consumer.Scope, ObservedIn([]Reading{reading}), g.Now())) > 0
 		}
 		if peer.Releasing, err = g.releasing(ctx, consumer, peer.Request); err != nil {

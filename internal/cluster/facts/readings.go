@@ -62,15 +62,15 @@ func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading,
 		}
 		reading := Reading{Source: key.Source, Written: metadata.ResourceVersion}
 		if record := s.Records.Get(key); record != nil {
-			reading, _ = readingOf(scope, reference, metadata, record)
+			reading, _ = ReadingOf(scope, reference, metadata, record)
 		}
 		readings = append(readings, reading)
 	}
 	return readings, nil
 }
 
-// readingOf also returns the change times of the consumed keys, if only those count.
-func readingOf(
+// ReadingOf applies a record to one consumer. It also returns the change times of the consumed keys, if only those count.
+func ReadingOf(
 	scope policy.Scope, reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record,
 ) (reading Reading, keys map[string]time.Time) {
 	reading = Reading{Source: reference.Source, Written: metadata.ResourceVersion, Read: record.ResourceVersion, Reborn: record.Reborn}

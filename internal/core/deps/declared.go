@@ -62,6 +62,9 @@ var kindWords = map[string]v1alpha1.SourceKind{
 	"configmap": v1alpha1.ConfigMap, "configmaps": v1alpha1.ConfigMap, "cm": v1alpha1.ConfigMap,
 }
 
+// KindNamed finds the kind of a source by a name that kubectl accepts, in any letter case. It is empty for any other word.
+func KindNamed(word string) v1alpha1.SourceKind { return kindWords[strings.ToLower(word)] }
+
 func parseDeclarations(list string) (sources []Source, typos []string) {
 	if list == "" {
 		return nil, nil
@@ -83,7 +86,7 @@ func parseDeclarations(list string) (sources []Source, typos []string) {
 
 func parseEntry(entry string) (source Source, typo string) {
 	parts := strings.Split(entry, "/")
-	kind, name := kindWords[strings.ToLower(parts[0])], parts[len(parts)-1]
+	kind, name := KindNamed(parts[0]), parts[len(parts)-1]
 	valid, example := len(validation.IsDNS1123Subdomain(name)) == 0, "NAME"
 	if valid {
 		example = name
