@@ -176,7 +176,7 @@ func New(cluster Cluster, options Options) *Controllers {
 		Client: cluster.Client, Ledger: store, Clock: options.Clock, MaxConcurrent: options.MaxConcurrentRestarts, Workers: options.Workers,
 		Gatherer: &facts.Gatherer{
 			Scopes: scopes, Owners: cluster.Owners, Mounts: cluster.Mounts, Now: now, Local: cluster.Clock, Since: now(),
-			Releases: &source.ReleaseRecords{Sources: scopes.Sources},
+			Releases: &source.ReleaseRecords{Sources: scopes.Sources}, ComparesCopies: true,
 		},
 		Settings: request.Settings{
 			TTL: options.RequestTTL, HistoryTTL: options.HistoryTTL, OverrideUnchecked: options.OverrideUnchecked,

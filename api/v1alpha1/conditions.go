@@ -77,6 +77,10 @@ const (
 	// ReasonSelectorInvalid (Policy): a selector does not parse, so the policy selects nothing. SelectorsMatch shows this reason too.
 	// Do: Mend the field that the message names.
 	ReasonSelectorInvalid = "SelectorInvalid"
+	// ReasonSharedSourcesInvalid (Policy): `restart.sharedSources` or `restart.canaryNamespaces` is invalid. The rest of the policy is in
+	// force, and each namespace has its own canaries for the sources concerned.
+	// Do: Fix the field that the message names.
+	ReasonSharedSourcesInvalid = "SharedSourcesInvalid"
 	// ReasonReservedNamespace (Policy): the policy lives in KICK's own namespace, which is never managed. SelectorsMatch shows this reason
 	// too.
 	// Do: Move the policy and its workloads to another namespace.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 )
 
 // Gate describes the check that holds a restart back.
@@ -45,6 +46,12 @@ type Gate struct {
 	//
 	// +optional
 	Canary string `json:"canary,omitempty"`
+
+	// canaryUID is the UID of that workload if it is in another namespace. The field canary is then empty, because the readers of this
+	// request may have no access to that namespace.
+	//
+	// +optional
+	CanaryUID types.UID `json:"canaryUID,omitempty"`
 }
 
 // Proceed is a person's word that one restart of a canary holds no other workload back.

@@ -98,7 +98,7 @@ type ExpiryPassage struct {
 
 // CanaryPassage says who let workloads go on without the success of their canary.
 type CanaryPassage struct {
-	// canary is the workload, such as deployment/web.
+	// canary is the workload, such as deployment/web. A canary of another namespace is not named.
 	//
 	// +required
 	Canary string `json:"canary"`

@@ -215,6 +215,35 @@ type Restart struct {
 	// +kubebuilder:validation:Maximum=2147483647
 	Canary int32 `json:"canary,omitempty"`
 
+	// canarySoak is how long the new Pods of a canary have to stay ready, without a container restart, before the other workloads follow.
+	// With 0s they follow as soon as the canary's rollout is complete.
+	//
+	// Example: 2m
+	//
+	// +optional
+	// +kubebuilder:default="15s"
+	CanarySoak *Duration `json:"canarySoak,omitempty"`
+
+	// sharedSources names the Secrets and ConfigMaps that are copied between the namespaces of a ClusterKickPolicy. Copies with equal
+	// content count as one change, and its canaries are chosen among all those namespaces. The field needs canary. A KickPolicy cannot
+	// have it.
+	//
+	// Example: [configmap/ca-bundle, secret/registry]
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=270
+	SharedSources []string `json:"sharedSources,omitempty"`
+
+	// canaryNamespaces selects, by their labels, the namespaces that supply the canaries of sharedSources. Workloads in other namespaces
+	// can then neither block a change nor pass it for the rest. By default every namespace of the policy can supply a canary.
+	//
+	// Example: {matchLabels: {stage: staging}}
+	//
+	// +optional
+	CanaryNamespaces *metav1.LabelSelector `json:"canaryNamespaces,omitempty"`
+
 	// disruptionBudgets says whether restarts respect the PodDisruptionBudgets of their Pods. With Respect, the default, a restart waits
 	// while a budget has no room because Pods are missing, and the workloads of one budget restart one at a time.
 	//

@@ -102,6 +102,11 @@ const (
 	// Ends: When the canary has passed or failed.
 	// Do: Wait. If it lasts, read the reason of the canary's request, or override.
 	ReasonAwaitingCanary = "AwaitingCanary"
+	// ReasonAwaitingCopy (WaitingForGate): several copies of a [shared source](concepts.md#one-canary-for-copies) have new content, and
+	// the copies in `restart.canaryNamespaces` do not have it yet.
+	// Ends: When such a copy changes.
+	// Do: Wait for the tool that copies the source, or update the copy in a canary namespace. An override restarts regardless.
+	ReasonAwaitingCopy = "AwaitingCopy"
 	// ReasonCanaryFailed (WaitingForGate): the workload that tried the change first has failed.
 	// Ends: When the canary recovers, or a correction of the source passes.
 	// Do: Correct the source or repair the canary. `kubectl kick proceed` goes on regardless.
@@ -185,6 +190,11 @@ const (
 	// Ends: By itself, when the old Pods are gone. Without progress for `restart.rolloutDeadline`, the request fails.
 	// Do: Nothing. If the rollout is slow, the message says what it waits for.
 	ReasonRollingOut = "RollingOut"
+	// ReasonSoaking (Executing): the rollout of a [canary](concepts.md#canaries) is complete, and its new Pods have to stay ready for
+	// `restart.canarySoak`. A container restart begins that time again.
+	// Ends: By itself. If containers keep restarting for `restart.rolloutDeadline`, the request fails.
+	// Do: Nothing. If the message names a Pod, read its logs.
+	ReasonSoaking = "Soaking"
 	// ReasonPodsCrashing (Executing): new Pods of KICK's restart crash. The old Pods stay as far as the workload's strategy keeps them.
 	// Ends: When the Pods recover or a newer change restarts the workload. Without progress for `restart.rolloutDeadline`, the request
 	// fails.

@@ -47,6 +47,11 @@ type Rollout struct {
 	// +optional
 	Canary string `json:"canary,omitempty"`
 
+	// soaking is true until the new Pods of a canary have stayed ready for restart.canarySoak.
+	//
+	// +optional
+	Soaking bool `json:"soaking,omitempty"`
+
 	// covers lists the newest 256 changes that KICK knew when it decided. The Pods of this rollout carry at least this content.
 	//
 	// +optional

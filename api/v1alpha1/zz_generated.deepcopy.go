@@ -5,7 +5,7 @@
 package v1alpha1
 
 import (
-	"k8s.io/apimachinery/pkg/apis/meta/v1"
+	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
@@ -921,6 +921,21 @@ func (in *Restart) DeepCopyInto(out *Restart) {
 		in, out := &in.MaxConcurrent, &out.MaxConcurrent
 		*out = new(int32)
 		**out = **in
+	}
+	if in.CanarySoak != nil {
+		in, out := &in.CanarySoak, &out.CanarySoak
+		*out = new(Duration)
+		**out = **in
+	}
+	if in.SharedSources != nil {
+		in, out := &in.SharedSources, &out.SharedSources
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
+	if in.CanaryNamespaces != nil {
+		in, out := &in.CanaryNamespaces, &out.CanaryNamespaces
+		*out = new(v1.LabelSelector)
+		(*in).DeepCopyInto(*out)
 	}
 	if in.RolloutDeadline != nil {
 		in, out := &in.RolloutDeadline, &out.RolloutDeadline

@@ -104,8 +104,12 @@ func (r *Controller) conditions(
 		message = "KICK does not manage its own namespace; move the policy to another one"
 	case len(faults) > 0:
 		stalled, reason, message = true, v1alpha1.ReasonSelectorInvalid, policy.Brief(faults).ToAggregate().Error()
-		if parsed.SelectorsValid {
+		switch {
+		case !parsed.SelectorsValid:
+		case parsed.Schedule.Invalid():
 			reason = v1alpha1.ReasonScheduleInvalid
+		default:
+			reason = v1alpha1.ReasonSharedSourcesInvalid
 		}
 	case !parsed.Suspended && !parsed.DryRun && parsed.Schedule.NextOpening(r.Now()).Never:
 		reason = v1alpha1.ReasonNeverOpens

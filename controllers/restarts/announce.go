@@ -97,7 +97,7 @@ func worthAnEvent(phase v1alpha1.Phase, before, after *metav1.Condition) bool {
 		return after.Reason != v1alpha1.ReasonQuietPeriod // Seconds before every restart.
 	case v1alpha1.PhaseExecuting:
 		// The event of the restart says it.
-		return after.Reason != v1alpha1.ReasonStamping && after.Reason != v1alpha1.ReasonRollingOut
+		return !slices.Contains([]string{v1alpha1.ReasonStamping, v1alpha1.ReasonRollingOut, v1alpha1.ReasonSoaking}, after.Reason)
 	default:
 		return true
 	}

@@ -241,7 +241,7 @@ func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step 
 		case assess.NeedRoom:
 			g.Facts.Room = assess.Room{Asked: true, Full: p.slots.take(g.Workload.Key, step.Claim)}
 		case assess.NeedPeers:
-			p.followers.follow(g.Workload.Key, nil)
+			p.followers.expect(g.Workload.Key, g.Facts.Scope.SharesSources())
 			err = g.AskPeers(ctx, p.latest)
 		default:
 			err = g.Supply(ctx, step.Need)

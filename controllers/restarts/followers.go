@@ -18,6 +18,16 @@ type followers struct {
 	mu sync.Mutex
 	// awaited holds the canaries of each waiting workload. It holds nil while the workload decides, when any peer may turn out to be one.
 	awaited map[workload.Key][]canary.Peer
+	// clusterWide holds the deciding workloads whose canary may be in any namespace.
+	clusterWide map[workload.Key]bool
+}
+
+// expect notes that a workload is about to choose its canaries.
+func (f *followers) expect(key workload.Key, clusterWide bool) {
+	f.follow(key, nil)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.clusterWide[key] = clusterWide
 }
 
 // follow notes the canaries of a workload.
@@ -25,7 +35,7 @@ func (f *followers) follow(key workload.Key, canaries []canary.Peer) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.awaited == nil {
-		f.awaited = map[workload.Key][]canary.Peer{}
+		f.awaited, f.clusterWide = map[workload.Key][]canary.Peer{}, map[workload.Key]bool{}
 	}
 	f.awaited[key] = canaries
 }
@@ -44,6 +54,7 @@ func (f *followers) leave(key workload.Key) []canary.Peer {
 func (f *followers) after(key workload.Key, before []canary.Peer) (waiting []workload.Key) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	delete(f.clusterWide, key)
 	if f.awaited[key] == nil {
 		delete(f.awaited, key)
 	} else if slices.Equal(before, f.awaited[key]) {
@@ -51,7 +62,8 @@ func (f *followers) after(key workload.Key, before []canary.Peer) (waiting []wor
 	}
 	isIt := func(c canary.Peer) bool { return c.ID == key.ID() }
 	for follower, canaries := range f.awaited {
-		if follower.Namespace == key.Namespace && (canaries == nil || slices.ContainsFunc(canaries, isIt)) {
+		mayBePeer := follower.Namespace == key.Namespace || f.clusterWide[follower]
+		if choosing := canaries == nil && mayBePeer; choosing || slices.ContainsFunc(canaries, isIt) {
 			waiting = append(waiting, follower)
 		}
 	}

@@ -118,7 +118,7 @@ func requestFilter(arguments []string, ended bool) (func(*v1alpha1.KickRequest) 
 		return func(r *v1alpha1.KickRequest) bool { return ended || !r.Status.Phase.Terminal() }, nil
 	}
 	key, err := parseWorkload("", arguments)
-	return func(r *v1alpha1.KickRequest) bool { return connection.TargetOf(r).ID() == key.ID() }, err
+	return func(r *v1alpha1.KickRequest) bool { return targetOf(r) == shown(key) }, err
 }
 
 func nothingFound(namespace string, options statusOptions, arguments []string) string {

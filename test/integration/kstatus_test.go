@@ -39,6 +39,8 @@ var requestStates = map[state]status.Status{
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonHelmInProgress}:    status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseInProgress}: status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget}:  status.InProgressStatus,
+	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCopy}:      status.InProgressStatus,
+	{v1alpha1.PhaseExecuting, v1alpha1.ReasonSoaking}:                status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary}:    status.InProgressStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanaryFailed}:      status.FailedStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonReleaseFailed}:     status.FailedStatus,
@@ -95,7 +97,7 @@ var requestStates = map[state]status.Status{
 var otherReasons = []string{
 	v1alpha1.ReasonMatched, v1alpha1.ReasonNoWorkloads, v1alpha1.ReasonNothingSelected, v1alpha1.ReasonPodLabelsOnly,
 	v1alpha1.ReasonNoWindowOver, v1alpha1.ReasonWindowOver,
-	v1alpha1.ReasonSuspended, v1alpha1.ReasonSelectorInvalid, v1alpha1.ReasonReservedNamespace,
+	v1alpha1.ReasonSuspended, v1alpha1.ReasonSelectorInvalid, v1alpha1.ReasonReservedNamespace, v1alpha1.ReasonSharedSourcesInvalid,
 	v1alpha1.ReasonSharedWorkloads, v1alpha1.ReasonNoOverlap,
 	v1alpha1.ReasonSecretMissing, v1alpha1.ReasonSecretNotPermitted, v1alpha1.ReasonSecretInvalid,
 	v1alpha1.ReasonHostNotPermitted, v1alpha1.ReasonDeliveryFailing, v1alpha1.ReasonReceiverGone,

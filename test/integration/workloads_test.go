@@ -3,6 +3,8 @@
 package integration
 
 import (
+	"time"
+
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -167,7 +169,7 @@ func configMap(namespace, name, value string) *corev1.ConfigMap {
 func everything(namespace string) *v1alpha1.KickPolicy {
 	return &v1alpha1.KickPolicy{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "everything"},
-		Spec:       v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{QuietPeriod: &v1alpha1.Duration{}, MinInterval: &v1alpha1.Duration{}}},
+		Spec:       v1alpha1.KickPolicySpec{Restart: v1alpha1.Restart{QuietPeriod: lasts(0), MinInterval: lasts(0), CanarySoak: lasts(time.Second)}},
 	}
 }
 

@@ -603,6 +603,7 @@ spec:
                           properties:
                             canary:
                               description: canary is the workload, such as deployment/web.
+                                A canary of another namespace is not named.
                               type: string
                             override:
                               description: override is true if the user gave an override.
@@ -730,6 +731,10 @@ spec:
                     maxItems: 256
                     type: array
                     x-kubernetes-list-type: atomic
+                  soaking:
+                    description: soaking is true until the new Pods of a canary have
+                      stayed ready for restart.canarySoak.
+                    type: boolean
                   stamp:
                     description: |-
                       stamp is the value that KICK issues: the restartedAt annotation, RFC 3339 with nanoseconds, or spec.restartAt of an Argo Rollout.
@@ -767,6 +772,11 @@ spec:
                   canary:
                     description: canary is the workload that the restart waits for,
                       such as deployment/web.
+                    type: string
+                  canaryUID:
+                    description: |-
+                      canaryUID is the UID of that workload if it is in another namespace. The field canary is then empty, because the readers of this
+                      request may have no access to that namespace.
                     type: string
                   endsAt:
                     description: endsAt is when the quiet period or the minimum interval
@@ -949,6 +959,7 @@ spec:
                         properties:
                           canary:
                             description: canary is the workload, such as deployment/web.
+                              A canary of another namespace is not named.
                             type: string
                           override:
                             description: override is true if the user gave an override.

@@ -32,6 +32,8 @@ type Gatherer struct {
 	Owners Owners
 	// Releases reads the records of Helm. It is nil in the plugin, which goes by the request.
 	Releases *source.ReleaseRecords
+	// ComparesCopies is true if the records have their fingerprints. The plugin's have none, so it goes by the request for shared sources.
+	ComparesCopies bool
 	// Mounts is asked only for workloads whose policies follow the Secrets Store CSI driver.
 	Mounts Mounts
 	// Now is the API server's time.
@@ -81,6 +83,7 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 	}
 	g.Facts.Namespace, g.Facts.Stamp, g.Facts.Owner = g.Workload.Key.Namespace, g.Workload.Stamp(), g.Workload.Owner()
 	g.Facts.CreatedAt, g.Facts.Rollout = g.Workload.Object().GetCreationTimestamp().Time, g.Workload.Rollout()
+	g.Facts.Labelled = g.Workload.Canary()
 	g.Facts.Preceding, g.Facts.Checked = freshness.Changes{}, freshness.Coverage{Changes: g.Notes.checked}
 	if g.Facts.CreatedAt.Before(g.Since) {
 		g.Facts.Checked.Through = g.Facts.CreatedAt

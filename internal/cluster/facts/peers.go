@@ -20,7 +20,7 @@ type Requests func(context.Context, workload.Key) (*v1alpha1.KickRequest, error)
 // AskPeers takes the workloads that share a source with this one. It answers assess.NeedPeers.
 func (g *Gathering) AskPeers(ctx context.Context, requests Requests) (err error) {
 	self := g.Workload.Key
-	peers := &canary.Peers{Self: self.ID(), Of: map[deps.Source]canary.Shared{}}
+	peers := &canary.Peers{Self: self.ID(), Of: map[deps.Source]canary.Shared{}, Copies: map[deps.Source][]canary.Copies{}}
 	around := &neighbourhood{requests: requests, references: map[workload.Key][]deps.Reference{}}
 	if around.policies, err = g.Scopes.Policies(ctx, self.Namespace); err != nil {
 		return err
@@ -30,6 +30,9 @@ func (g *Gathering) AskPeers(ctx context.Context, requests Requests) (err error)
 			continue
 		}
 		if peers.Of[name], err = g.shared(ctx, source.Key{Namespace: self.Namespace, Source: name}, around); err != nil {
+			return err
+		}
+		if peers.Copies[name], err = g.copiesOf(ctx, name, requests); err != nil {
 			return err
 		}
 	}
@@ -104,5 +107,5 @@ func (g *Gathering) shared(ctx context.Context, key source.Key, around *neighbou
 // Peer describes the workload to the rules of canaries, without its request and its use of a source.
 func (c Consumer) Peer() canary.Consumer {
 	w := c.Workload
-	return canary.Consumer{ID: w.Key.ID(), Labelled: w.Canary(), Scope: c.Scope, Rollout: w.Rollout(), Stamp: w.Stamp()}
+	return canary.Consumer{ID: w.Key.ID(), UID: w.UID(), Labelled: w.Canary(), Scope: c.Scope, Rollout: w.Rollout(), Stamp: w.Stamp()}
 }

@@ -28,7 +28,7 @@ type Key struct {
 func (k Key) String() string { return k.Namespace + "/" + string(k.Kind) + "/" + k.Name }
 
 // ID names the workload within its namespace.
-func (k Key) ID() canary.ID { return canary.ID{Kind: k.Kind, Name: k.Name} }
+func (k Key) ID() canary.ID { return canary.ID{Namespace: k.Namespace, Kind: k.Kind, Name: k.Name} }
 
 // objectKey names the workload among those of its kind.
 func (k Key) objectKey() types.NamespacedName {

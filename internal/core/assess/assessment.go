@@ -38,6 +38,8 @@ const (
 	Stale
 	// Draining: the new Pods have the changes, and old Pods are terminating.
 	Draining
+	// Soaking: the rollout of a canary is complete, and its new Pods have yet to last.
+	Soaking
 	// Fresh: the Pods have the changes, except as Assessment.Except says.
 	Fresh
 	// Paused: Pods lack changes, and the Deployment is paused.
@@ -88,6 +90,7 @@ type Assessment struct {
 	// Crashing is true if Pods of KICK's own restart crash.
 	Crashing bool
 	Impasse  Impasse
+	Soak     Soak
 	// TemplateUsedElsewhere is true if another workload runs the template. Sentence then names that workload.
 	TemplateUsedElsewhere bool
 

@@ -59,7 +59,7 @@ func ended(s *subject, ttl time.Duration) Assessment {
 func failed(s *subject, ttl time.Duration) Assessment {
 	changes := s.andCovered()
 	failure := withLeftovers(s.is(Failed), changes, NoRestartNeeded)
-	if !s.Rollout.Complete {
+	if !s.Rollout.Complete || s.Soak.Pending() {
 		return failure
 	}
 	if !s.Rollout.OnDelete && len(s.results.Of(changes).NotInTemplate()) == 0 {

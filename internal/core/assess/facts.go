@@ -64,6 +64,8 @@ type Facts struct {
 	// Room is supplied for NeedRoom.
 	Room    Room
 	Budgets Budgets
+	// Labelled is true if the workload has the label of a canary.
+	Labelled bool
 	// Peers are supplied for NeedPeers.
 	Peers *canary.Peers
 	// Obstacle is supplied for NeedObstacle.

@@ -58,9 +58,12 @@ type Leaving struct {
 // upToDate assesses a workload whose Pods have the changes, except perhaps for terminating Pods.
 func upToDate(s *subject, changes freshness.Changes, ending Ending) Assessment {
 	a := withLeftovers(s.is(Fresh), changes, ending)
-	if len(a.Leaving.Pods) > 0 {
+	switch {
+	case len(a.Leaving.Pods) > 0:
 		a.Situation = Draining
-	} else {
+	case s.Soak.Pending():
+		a.Situation = Soaking
+	default:
 		a.Checked = checkedForGood(s)
 	}
 	return a

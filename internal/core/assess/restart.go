@@ -21,6 +21,8 @@ func ownRollout(s *subject) Assessment {
 	switch {
 	case s.Rollout.OnDelete:
 		return replacement(s)
+	case s.Soak.Pending():
+		return ownSoak(s)
 	case s.Rollout.Complete:
 		if a := rolledOut(s, ownEnding(s)); a.Situation != Stale || !s.Rollout.Releasing {
 			return a

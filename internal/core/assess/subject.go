@@ -48,7 +48,7 @@ func newSubject(status *v1alpha1.KickRequestStatus, facts *Facts, now time.Time)
 	}
 	s.Open = stored.Uncovered(status, s.Changes)
 	s.Manual, s.WithdrawnBy = s.openManual(), s.withdrawer()
-	return s
+	return s.withSoak()
 }
 
 // restartOf returns the restart on record. A removed stamp counts again if it is back before KICK has written its replacement.

@@ -9,14 +9,17 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 )
 
-// ID names a workload within its namespace.
+// ID names a workload.
 type ID struct {
-	Kind v1alpha1.WorkloadKind
-	Name string
+	Namespace string
+	Kind      v1alpha1.WorkloadKind
+	Name      string
 }
 
 // String is the name that kubectl accepts, such as deployment/web.
@@ -29,6 +32,8 @@ type State int
 const (
 	// Aside: the workload needs no restart for the change, or runs no Pod that could try it.
 	Aside State = iota
+	// Behind: the workload is to try the change, and its copy of the source does not have it yet.
+	Behind
 	// Held: the workload needs a restart and cannot have it soon.
 	Held
 	// Due: the workload is about to ask for its restart.
@@ -44,11 +49,14 @@ const (
 // Peer is one of the workloads that a change concerns.
 type Peer struct {
 	ID
+	UID   types.UID
 	State State
 	// TriedAt is when its restart was decided, zero before.
 	TriedAt time.Time
 	// Labelled is true if the workload has the label of a canary.
 	Labelled bool
+	// Designated is true if the workload is in the canaryNamespaces of a policy.
+	Designated bool
 	// Follows is true if the workload waits for the canary of some change.
 	Follows bool
 	// Surges is true if old Pods keep serving until new Pods are ready.
@@ -56,15 +64,21 @@ type Peer struct {
 	Replicas int32
 }
 
-// Choose returns up to n canaries. A held workload is one only by its label, since it would keep the change from all others.
+// Choose returns up to n canaries. A held workload would keep the change from all others, so it is a canary only if somebody has asked
+// for that, by its label or its namespace.
 func Choose(peers []Peer, n int) []Peer {
-	fit := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return p.State == Aside || p.State == Held && !p.Labelled })
+	fit := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool {
+		askedFor := p.Labelled || p.Designated
+		unfit := p.State == Held && !askedFor
+		return p.State == Aside || unfit
+	})
 	slices.SortFunc(fit, func(a, b Peer) int {
 		return cmp.Or(
 			trueFirst(a.tried(), b.tried()), a.TriedAt.Compare(b.TriedAt), // A choice holds once it is acted on.
 			trueFirst(a.Labelled, b.Labelled),
+			trueFirst(a.Labelled || a.State != Held, b.Labelled || b.State != Held),
 			trueFirst(a.Surges, b.Surges), cmp.Compare(a.Replicas, b.Replicas),
-			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
+			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Namespace, b.Namespace))
 	})
 	return fit[:min(n, len(fit))]
 }
@@ -87,6 +101,9 @@ func (p Peer) Why() string {
 	if p.Labelled {
 		return "it has the label " + v1alpha1.CanaryLabel
 	}
+	if p.Designated {
+		return "it risks the fewest Pods of the workloads in the policy's canaryNamespaces"
+	}
 	return "it risks the fewest Pods of the workloads that can restart"
 }
 
@@ -94,13 +111,17 @@ func (p Peer) Why() string {
 type Trial struct {
 	Source deps.Source
 	Peers  []Peer
-	// AtOnce is how many canaries may be unproven at a time, zero for all.
-	AtOnce int
+	// ToPass is how many canaries have to pass. AtOnce is how many may be unproven at a time, zero for all.
+	ToPass, AtOnce int
+	// SharedBy names the policy for whose namespaces the trial counts, empty for a trial within one namespace. Outsider is true if the
+	// asking workload is not in that policy's canaryNamespaces.
+	SharedBy string
+	Outsider bool
 }
 
-// canaries returns those of the n canaries whose turn has come.
-func (t Trial) canaries(n int) []Peer {
-	chosen, unproven := Choose(t.Peers, n), 0
+// canaries returns the canaries whose turn has come.
+func (t Trial) canaries() []Peer {
+	chosen, unproven := Choose(t.Peers, t.ToPass), 0
 	for i, peer := range chosen {
 		if t.AtOnce > 0 && unproven >= t.AtOnce && !peer.tried() {
 			return chosen[:i]
@@ -120,34 +141,45 @@ type Lead struct {
 	Places int
 	// Followers counts the workloads that wait.
 	Followers int
+	// SharedBy is that of the trial. Alone is true if no other workload can come to follow.
+	SharedBy string
+	Alone    bool
 }
 
 // Verdict is the place of one workload in the trials of all changes that its restart brings.
 type Verdict struct {
+	Self  ID
 	Leads []Lead
 	// Awaited are the canaries that have not passed, failed ones first. The first tries the change of Source.
 	Awaited []Peer
 	Source  deps.Source
+	// CopiesUnseen is true if the trials of shared sources are left out.
+	CopiesUnseen bool
 }
 
-// Judge returns the place of a workload that is ready to restart, with n canaries for each change. All trials rank workloads in the
-// same way, so their peers never wait for each other to begin. A workload that reads none of the changed keys is no peer, and may be
-// the very canary that those of the trial follow. The change cannot harm it, so it does not wait for them.
-func Judge(self ID, trials []Trial, n int) Verdict {
-	var verdict Verdict
+// Judge returns the place of a workload that is ready to restart. All trials rank workloads in the same way, so their peers never wait
+// for each other to begin. A workload that is no peer of a trial may be the very canary that those of the trial follow. It does not wait
+// for them if it reads none of the changed keys, or if another policy has made it the canary of other namespaces.
+func Judge(self ID, trials []Trial) Verdict {
+	verdict := Verdict{Self: self}
 	isSelf := func(p Peer) bool { return p.ID == self }
+	leadsNamespaces := slices.ContainsFunc(trials, func(t Trial) bool { return t.SharedBy != "" && slices.ContainsFunc(t.canaries(), isSelf) })
 	for _, trial := range trials {
-		canaries := trial.canaries(n)
+		canaries := trial.canaries()
 		failed := slices.ContainsFunc(canaries, func(p Peer) bool { return p.State == Failed })
 		if i := slices.IndexFunc(canaries, isSelf); i >= 0 && (!failed || canaries[i].tried()) {
-			lead := Lead{Source: trial.Source, Why: canaries[i].Why(), Places: max(1, untried(canaries))}
-			lead.Followers = untried(trial.Peers) - untried(canaries)
-			verdict.Leads = append(verdict.Leads, lead)
+			verdict.Leads = append(verdict.Leads, Lead{
+				Source: trial.Source, Why: canaries[i].Why(), Places: max(1, untried(canaries)), SharedBy: trial.SharedBy,
+				Followers: untried(trial.Peers) - untried(canaries), Alone: trial.SharedBy == "" && len(trial.Peers) == 1,
+			})
 			continue
 		}
-		unharmed := !slices.ContainsFunc(trial.Peers, isSelf)
+		mayBeAwaited := !slices.ContainsFunc(trial.Peers, isSelf)
+		if trial.Outsider {
+			mayBeAwaited = leadsNamespaces
+		}
 		for _, canary := range canaries {
-			if passes := unharmed && canary.Follows && !canary.tried(); !passes && !isSelf(canary) {
+			if passes := mayBeAwaited && canary.Follows && !canary.tried(); !passes && !isSelf(canary) {
 				verdict.await(canary, trial.Source)
 			}
 		}
@@ -180,7 +212,7 @@ func (v *Verdict) Failed() bool { return len(v.Awaited) > 0 && v.Awaited[0].Stat
 // Role says for which change other workloads wait for this one, empty if none does.
 func (v *Verdict) Role() string {
 	for _, lead := range v.Leads {
-		if lead.Followers > 0 {
+		if lead.Followers > 0 || lead.SharedBy != "" {
 			return fmt.Sprintf("goes first with the change of %s %s, because %s", lead.Source.Kind, lead.Source.Name, lead.Why)
 		}
 	}

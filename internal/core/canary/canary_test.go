@@ -41,7 +41,7 @@ func TestWhomAWorkloadWaitsFor(t *testing.T) {
 		"the failed one is named":          {[]Peer{peer("a", Trying, 1).at(1), peer("b", Failed, 1).at(2)}, 2, []string{"b", "a"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			verdict := Judge(self.ID, []Trial{{Peers: append(tc.others, self)}}, tc.n)
+			verdict := Judge(self.ID, []Trial{{Peers: append(tc.others, self), ToPass: tc.n}})
 			var awaited []string
 			for _, canary := range verdict.Awaited {
 				awaited = append(awaited, canary.Name)
@@ -56,9 +56,9 @@ func TestWhomAWorkloadWaitsFor(t *testing.T) {
 func TestTheCanaryOfOneChangeWaitsForTheCanaryOfAnother(t *testing.T) {
 	self, ca := peer("self", Due, 3), deps.Source{Kind: "Secret", Name: "ca"}
 	verdict := Judge(self.ID, []Trial{
-		{Source: deps.Source{Kind: "Secret", Name: "db"}, Peers: []Peer{self, peer("big", Due, 9)}},
-		{Source: ca, Peers: []Peer{self, peer("small", Failed, 1)}},
-	}, 1)
+		{Source: deps.Source{Kind: "Secret", Name: "db"}, Peers: []Peer{self, peer("big", Due, 9)}, ToPass: 1},
+		{Source: ca, Peers: []Peer{self, peer("small", Failed, 1)}, ToPass: 1},
+	})
 	if !verdict.Failed() || verdict.Source != ca || len(verdict.Leads) != 1 || verdict.Leads[0].Followers != 1 {
 		t.Errorf("the verdict is %+v", verdict)
 	}
@@ -75,7 +75,7 @@ func TestAWorkloadThatReadsNoChangedKeyWaitsOnlyForACanaryThatCanGoOn(t *testing
 		"it has failed":      {following(peer("a", Failed, 1)), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			verdict := Judge(peer("self", Due, 3).ID, []Trial{{Peers: []Peer{tc.canary}}}, 1)
+			verdict := Judge(peer("self", Due, 3).ID, []Trial{{Peers: []Peer{tc.canary}, ToPass: 1}})
 			if waits := len(verdict.Awaited) > 0; waits != tc.waits {
 				t.Errorf("waits: %v, want %v", waits, tc.waits)
 			}

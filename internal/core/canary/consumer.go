@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -15,6 +17,7 @@ import (
 // Consumer is what is on record about a workload that consumes a source.
 type Consumer struct {
 	ID
+	UID      types.UID
 	Labelled bool
 	Scope    policy.Scope
 	Rollout  rollout.State
@@ -46,7 +49,7 @@ func (c *Consumer) Foreseen() (Peer, bool) {
 func (c *Consumer) takesPart() bool { return c.Scope.Canaries() > 0 || c.Labelled }
 
 func (c *Consumer) in(state State) Peer {
-	return Peer{ID: c.ID, State: state, Labelled: c.Labelled, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas}
+	return Peer{ID: c.ID, UID: c.UID, State: state, Labelled: c.Labelled, Surges: c.Rollout.Surges, Replicas: c.Rollout.Replicas}
 }
 
 // peer says how far the consumer has come with a change.
@@ -171,7 +174,7 @@ func (c *Consumer) outcomeOf(try *try, q Question) State {
 		return Trying
 	case try.failed, stage == stored.Failed, c.Rollout.Replicas == 0:
 		return Failed
-	case stage == stored.AwaitingRollout, stage == stored.AwaitingResume:
+	case stage == stored.AwaitingRollout, stage == stored.AwaitingResume, c.soaks():
 		return Trying
 	default:
 		return Failed
@@ -181,10 +184,16 @@ func (c *Consumer) outcomeOf(try *try, q Question) State {
 // recovered reports whether the consumer has rolled out the change after its request stopped following the restart.
 func (c *Consumer) recovered() bool {
 	stage := c.stage()
-	if !c.Rollout.Complete || stage.Executing() || stage == stored.Failed {
+	if !c.Rollout.Complete || stage.Executing() || stage == stored.Failed || c.soaks() {
 		return false
 	}
 	return stage.Ended() || !stored.TimeOf(c.Stamp).Before(stored.TimeOf(c.Request.Status.CurrentRollout.Stamp))
+}
+
+// soaks reports whether the consumer has rolled out, and its Pods have yet to last.
+func (c *Consumer) soaks() bool {
+	last := c.Request.Status.CurrentRollout
+	return last.Soaking && last.Issued && c.Rollout.Complete
 }
 
 // needs reports whether the consumer's request is open for the change, or is about to open.

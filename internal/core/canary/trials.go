@@ -19,6 +19,8 @@ import (
 type Peers struct {
 	Self ID
 	Of   map[deps.Source]Shared
+	// Copies holds the sources that cluster policies share between namespaces, once for each such policy.
+	Copies map[deps.Source][]Copies
 }
 
 // Shared is a source with its managed consumers.
@@ -45,21 +47,35 @@ func (p *Peers) Place(q Question) Verdict {
 		return Verdict{}
 	}
 	var trials []Trial
+	unseen := false
 	for _, source := range q.Brings.Newest() {
 		shared := p.Of[source]
 		shared.Consumers = slices.DeleteFunc(slices.Clone(shared.Consumers), func(c Consumer) bool { return !c.takesPart() })
 		for _, at := range shared.lackedBy(p.Self, source, q) {
-			for _, field := range shared.fields(q) {
-				trial := Trial{Source: source, AtOnce: q.Scope.Canaries()}
-				for _, consumer := range field.ableToTry(at) {
-					change := freshness.Changes{source: cmp.Or(consumer.OwnDate, at)}
-					trial.Peers = append(trial.Peers, consumer.peer(change, consumer.ID == p.Self, q))
+			local := q // It keeps the policies whose canaries come from this namespace.
+			for _, copies := range p.Copies[source] {
+				isIt := func(other policy.Policy) bool { return other.Name == copies.Policy.Name }
+				if !q.Scope.Where(isIt).Managed() {
+					continue // An override bypasses the policy.
 				}
-				trials = append(trials, trial)
+				trial := copies.trial(p.Self, source, at, q)
+				if len(trial.canaries()) == 0 && !copies.Unseen {
+					continue // No canary namespace can try this content.
+				}
+				trials, unseen = append(trials, trial), unseen || copies.Unseen
+				local.Scope = local.Scope.Where(func(other policy.Policy) bool { return !isIt(other) })
+			}
+			for _, field := range shared.fields(local) {
+				trials = append(trials, Trial{
+					Source: source, Peers: peersOf(field.candidates(at), p.Self, source, local),
+					ToPass: local.Scope.CanariesToPass(), AtOnce: local.Scope.Canaries(),
+				})
 			}
 		}
 	}
-	return Judge(p.Self, trials, q.Scope.CanariesToPass())
+	verdict := Judge(p.Self, trials)
+	verdict.CopiesUnseen = unseen
+	return verdict
 }
 
 // fields returns the groups of consumers that each need their canaries. A workload that only the namespace has brought in proves
@@ -94,20 +110,38 @@ func (s Shared) lackedBy(self ID, source deps.Source, q Question) []time.Time {
 	return dates
 }
 
-// ableToTry lists the consumers that restart for a change. A consumer that reads none of the changed keys would prove nothing, so it
-// counts only by its label, or if no consumer reads them.
-func (s Shared) ableToTry(change time.Time) []Consumer {
-	concerned := slices.DeleteFunc(slices.Clone(s.Consumers), func(c Consumer) bool { return c.ChangedAt.Before(change) })
-	able := slices.DeleteFunc(slices.Clone(concerned), func(c Consumer) bool {
+// candidate is a consumer that restarts for a change.
+type candidate struct {
+	*Consumer
+	// change is the date of that change in the consumer's namespace.
+	change time.Time
+	// readsIt is true if the consumer reads one of the changed keys.
+	readsIt bool
+}
+
+func (s Shared) candidates(change time.Time) (found []candidate) {
+	for i := range s.Consumers {
+		c := &s.Consumers[i]
 		reads := func(key observation.KeyRecord) bool {
 			return key.ChangedAt.Equal(change) && c.Reference.Reads(key.Name)
 		}
-		return !c.Labelled && !slices.ContainsFunc(s.Keys, reads)
-	})
-	if slices.ContainsFunc(able, func(c Consumer) bool { return !c.Labelled }) {
-		return able
+		if !c.ChangedAt.Before(change) {
+			found = append(found, candidate{c, cmp.Or(c.OwnDate, change), slices.ContainsFunc(s.Keys, reads)})
+		}
 	}
-	return concerned
+	return found
+}
+
+// peersOf says how far the candidates have come. One that reads none of the changed keys would prove nothing, so it counts only by its
+// label, or if no candidate reads them.
+func peersOf(candidates []candidate, self ID, source deps.Source, q Question) (peers []Peer) {
+	anyReader := slices.ContainsFunc(candidates, func(c candidate) bool { return c.readsIt && !c.Labelled })
+	for _, c := range candidates {
+		if c.readsIt || c.Labelled || !anyReader {
+			peers = append(peers, c.peer(freshness.Changes{source: c.change}, c.ID == self, q))
+		}
+	}
+	return peers
 }
 
 // waives reports whether a person lets the others follow this very restart. Against a cluster policy that takes an override.
@@ -123,13 +157,20 @@ func (p *Peers) Proceeded(q Question) (passages []v1alpha1.CanaryPassage) {
 		return nil
 	}
 	for _, source := range q.Brings.Newest() {
-		for _, c := range p.Of[source].Consumers {
-			if c.ID == p.Self || c.tryOf(freshness.Changes{source: cmp.Or(c.OwnDate, q.Brings[source])}) == nil || !q.waives(c.Request) {
+		candidates := p.Of[source].candidates(q.Brings[source])
+		for _, copies := range p.Copies[source] {
+			candidates = append(candidates, copies.candidates(q.Brings[source])...)
+		}
+		for _, c := range candidates {
+			if c.ID == p.Self || c.tryOf(freshness.Changes{source: c.change}) == nil || !q.waives(c.Request) {
 				continue
 			}
 			word := c.Request.Spec.Proceed
 			override := word.Override && !q.OverrideUnchecked
 			passage := v1alpha1.CanaryPassage{Canary: c.String(), RequestedBy: word.RequestedBy, Override: override}
+			if c.Namespace != p.Self.Namespace {
+				passage.Canary = "in another namespace"
+			}
 			if !slices.Contains(passages, passage) {
 				passages = append(passages, passage)
 			}

@@ -75,7 +75,7 @@ func parseDeclarations(list string) (sources []Source, typos []string) {
 		entries, typos = entries[:MostNamed], []string{fmt.Sprintf("only the first %d entries count", MostNamed)}
 	}
 	for _, entry := range entries {
-		if source, typo := parseEntry(entry); typo != "" {
+		if source, typo := ParseEntry(entry); typo != "" {
 			typos = append(typos, Quoted(entry)+" "+typo)
 		} else {
 			sources = append(sources, source)
@@ -84,7 +84,8 @@ func parseDeclarations(list string) (sources []Source, typos []string) {
 	return sources, typos
 }
 
-func parseEntry(entry string) (source Source, typo string) {
+// ParseEntry reads a source as kubectl names it, such as secret/db. The typo says what is wrong and what to write, empty for nothing.
+func ParseEntry(entry string) (source Source, typo string) {
 	parts := strings.Split(entry, "/")
 	kind, name := KindNamed(parts[0]), parts[len(parts)-1]
 	valid, example := len(validation.IsDNS1123Subdomain(name)) == 0, "NAME"
@@ -96,7 +97,7 @@ func parseEntry(entry string) (source Source, typo string) {
 	case len(parts) == 1:
 		return source, "has no kind; " + either
 	case len(parts) > 2:
-		return source, "has a namespace, but only the workload's own counts; " + either
+		return source, "has a namespace, which is not allowed here; " + either
 	case kind == "":
 		return source, "begins with no kind of source; " + either + ", without a namespace"
 	case !valid:

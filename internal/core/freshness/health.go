@@ -15,6 +15,10 @@ type Health struct {
 	StartedAt time.Time
 	// ReadyAfter is the time from StartedAt until the Pod last became ready, zero for a Pod that is not ready.
 	ReadyAfter time.Duration
+	// SteadySince is when the Pod last became ready or last started a container, zero for a Pod that is not ready.
+	SteadySince time.Time
+	// Restarted is true if one of its containers has restarted.
+	Restarted bool
 	// Crashing is true if the Pod is not ready and one of its containers has exited with an error.
 	Crashing bool
 	// Failing is true for a Pod that is down, other than for starting: it crashes, cannot be configured, or has lost its readiness.
@@ -25,12 +29,13 @@ type Health struct {
 
 var imageErrors = []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"}
 
-func healthOf(pod *corev1.Pod, runs Runs) Health {
+func healthOf(pod *corev1.Pod, runs Runs, lag time.Duration) Health {
 	var health Health
 	var lastStart time.Time
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		health.StartedAt = instant.Earliest(health.StartedAt, runs[status.Name].First)
 		health.Crashing = health.Crashing || crashes(status)
+		health.Restarted = health.Restarted || status.RestartCount > 0
 		switch state := status.State; {
 		case state.Running != nil:
 			lastStart = instant.Latest(lastStart, state.Running.StartedAt.Time)
@@ -48,6 +53,7 @@ func healthOf(pod *corev1.Pod, runs Runs) Health {
 		case condition.Type != corev1.PodReady, lastStart.IsZero():
 		case condition.Status == corev1.ConditionTrue:
 			health.ReadyAfter, health.Crashing = max(time.Second, since.Sub(health.StartedAt)), false
+			health.SteadySince = instant.Latest(since, lastStart).Add(lag)
 		case since.After(lastStart):
 			health.Failing = true
 		}

@@ -53,8 +53,9 @@ func PodOf(pod *corev1.Pod) (Pod, bool) {
 		Fetches: deps.Fetches(&pod.Spec), Origin: rollout.OriginOf(pod),
 	}
 	evidence.Unready, evidence.Place = pod.DeletionTimestamp == nil && !rollout.Ready(pod), rollout.LastingPlace(pod)
-	evidence.Runs = runsOf(pod, evidence.ScheduledAt)
-	evidence.Health = healthOf(pod, evidence.Runs)
+	lag := clockLag(pod, evidence.ScheduledAt)
+	evidence.Runs = runsOf(pod, lag)
+	evidence.Health = healthOf(pod, evidence.Runs, lag)
 	if pod.DeletionTimestamp != nil {
 		evidence.LeavesBy = pod.DeletionTimestamp.Time
 		evidence.LeavesSince = evidence.LeavesBy.Add(-time.Duration(ptr.Deref(pod.DeletionGracePeriodSeconds, 0)) * time.Second)

@@ -22,11 +22,15 @@ type Run struct {
 	Present time.Time
 }
 
-func runsOf(pod *corev1.Pod, scheduled time.Time) Runs {
-	var lag time.Duration // A kubelet that accepts a Pod before it was scheduled has a clock that is behind.
+// clockLag is how far the clock of a Pod's node is behind. That shows if the kubelet accepts the Pod before it was scheduled.
+func clockLag(pod *corev1.Pod, scheduled time.Time) time.Duration {
 	if accepted := pod.Status.StartTime; accepted != nil {
-		lag = max(0, scheduled.Sub(accepted.Time))
+		return max(0, scheduled.Sub(accepted.Time))
 	}
+	return 0
+}
+
+func runsOf(pod *corev1.Pod, lag time.Duration) Runs {
 	runs := Runs{}
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
 		for i := range containers {

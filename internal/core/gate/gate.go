@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/canary"
@@ -64,6 +66,8 @@ type Input struct {
 	Budget string
 	// Canaries is the place of the workload among the others that its changes concern.
 	Canaries canary.Verdict
+	// Reported is the wait that the request shows. It stands in for the canaries of shared sources where copies cannot be compared.
+	Reported *v1alpha1.Gate
 	// CertificateEndsAt is the end of a running certificate that the restart would renew, zero for none.
 	CertificateEndsAt time.Time
 }
@@ -84,8 +88,9 @@ type Block struct {
 	ForCertificate bool
 	// Policies names the policies that hold the restart, each with its kind.
 	Policies []string
-	// Canary names the workload that the restart waits for.
-	Canary string
+	// Canary names the workload that the restart waits for. In another namespace, only CanaryUID identifies it.
+	Canary    string
+	CanaryUID types.UID
 }
 
 // Name of a link of the chain.

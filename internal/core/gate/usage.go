@@ -59,7 +59,11 @@ func ClaimOf(namespace string, scope policy.Scope, budgets []disruption.Budget, 
 // Leading adds the places of a canary. Two workloads that decide at the same moment could otherwise each choose itself.
 func (c Claim) Leading(leads []canary.Lead) Claim {
 	for _, lead := range leads {
-		c.Places = append(c.Places, Place{Pool{c.Namespace, "the number of canaries for " + lead.Source.String()}, lead.Places})
+		pool := Pool{c.Namespace, "the number of canaries for " + lead.Source.String()}
+		if lead.SharedBy != "" {
+			pool = Pool{Name: pool.Name + " of " + lead.SharedBy}
+		}
+		c.Places = append(c.Places, Place{pool, lead.Places})
 	}
 	return c
 }

@@ -47,6 +47,14 @@ func (k Keys) Of(name string) (KeyRecord, bool) {
 	return k[i], true
 }
 
+// ReadAt reports whether a reference reads a key that changed at some time. Without a record of the keys, it is assumed to.
+func (k Keys) ReadAt(reference deps.Reference, change time.Time) bool {
+	return k == nil || slices.ContainsFunc(k, func(key KeyRecord) bool {
+		changedThen := key.ChangedAt.Equal(change) || slices.ContainsFunc(key.Earlier, func(s Stint) bool { return s.Since.Equal(change) })
+		return changedThen && reference.Reads(key.Name)
+	})
+}
+
 // unlisted stands for all keys that may have been removed while the source had too many to record. No real key has this name.
 const unlisted = ""
 

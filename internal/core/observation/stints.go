@@ -62,6 +62,15 @@ func (s Stints) of(digest []byte) (spans []Span) {
 	return spans
 }
 
+// LastHad returns the last time in which the source had some content before its last change, and false if none is on record.
+func (r Record) LastHad(fingerprint []byte) (Span, bool) {
+	spans := r.Earlier.of(fingerprint)
+	if len(spans) == 0 {
+		return Span{}, false
+	}
+	return spans[len(spans)-1], true
+}
+
 // Redigested keeps only the stints of one value, under another digest.
 func (s Stints) Redigested(old, next []byte) (kept Stints) {
 	for _, span := range s.of(old) {

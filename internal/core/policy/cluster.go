@@ -21,6 +21,7 @@ func parseCluster(object *v1alpha1.ClusterKickPolicy) (Policy, field.ErrorList) 
 		parsed = parsed.scheduleAlone()
 	}
 	parsed.NeedsClusterOverride = object.Spec.OverrideRight == v1alpha1.OverrideInCluster
+	faults = append(faults, parsed.parseSharing(&object.Spec.Restart)...)
 	var more field.ErrorList
 	if parsed.namespaces, more = parseSelector(&object.Spec.NamespaceSelector, field.NewPath("spec", "namespaceSelector")); len(more) > 0 {
 		parsed.SelectorsValid, parsed.namespaces = false, labels.Nothing()

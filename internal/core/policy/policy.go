@@ -13,6 +13,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/schedule"
 )
 
@@ -50,6 +51,10 @@ type Policy struct {
 	MaxConcurrent int
 	// Canaries is how many workloads try a change before the others, zero if all restart at once.
 	Canaries int
+	// CanarySoak is how long the new Pods of a canary have to stay ready.
+	CanarySoak time.Duration
+	// SharedSources are the sources whose copies in the namespaces of a cluster policy have their canaries in common.
+	SharedSources []deps.Source
 	// IgnoresBudgets is true if restarts need not wait for PodDisruptionBudgets.
 	IgnoresBudgets bool
 	// IgnoresHelm is true if restarts need not wait for Helm.
@@ -74,6 +79,8 @@ type Policy struct {
 	namespaces   matcher
 	workloads    matcher
 	dependencies matcher
+	// canaryNamespaces is nil if every namespace can supply canaries.
+	canaryNamespaces matcher
 
 	honor            []v1alpha1.Tool
 	ignoresGenerated bool
@@ -89,6 +96,7 @@ func Parse(object v1alpha1.Policy) (parsed Policy, faults field.ErrorList) {
 		parsed, faults = parseCluster(cluster)
 	} else {
 		parsed, faults = parseTerms(object.GetName(), object.Terms())
+		faults = append(faults, refuseSharing(&object.Terms().Restart)...)
 	}
 	parsed.CreatedAt = object.GetCreationTimestamp().Time
 	return parsed, faults
@@ -132,7 +140,7 @@ func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.Error
 func (p *Policy) setLimits(restart *v1alpha1.Restart) {
 	p.Quiet, p.MaxQuiet = length(restart.QuietPeriod), length(restart.MaxQuiet)
 	p.MinInterval, p.RolloutDeadline = length(restart.MinInterval), length(restart.RolloutDeadline)
-	p.MaxConcurrent = int(ptr.Deref(restart.MaxConcurrent, 0))
+	p.MaxConcurrent, p.CanarySoak = int(ptr.Deref(restart.MaxConcurrent, 0)), length(restart.CanarySoak)
 	p.Canaries, p.IgnoresBudgets = int(restart.Canary), restart.DisruptionBudgets == v1alpha1.BudgetsIgnore
 	p.IgnoresHelm, p.AcceptsDowntime = restart.Helm == v1alpha1.HelmIgnore, restart.Downtime == v1alpha1.DowntimeAccept
 }

@@ -108,6 +108,14 @@ func (s Scope) CanariesToPass() int {
 	return most
 }
 
+// CanarySoak is the longest soak of the policies that ask for canaries. If none asks, a label makes the canary, and all policies count.
+func (s Scope) CanarySoak() time.Duration {
+	if s.Canaries() > 0 {
+		s = s.Where(func(p Policy) bool { return p.Canaries > 0 })
+	}
+	return s.longest(func(p Policy) time.Duration { return p.CanarySoak })
+}
+
 // Despite returns the policies that still hold a restart with an override. Cluster is true for the override of cluster policies.
 func (s Scope) Despite(override, cluster bool) Scope {
 	if !override {

@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/disruption"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/history"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
@@ -38,6 +39,9 @@ func (r restart) gateInput() gate.Input {
 	input.Eviction, input.Evicts, input.HasBudget = facts.Eviction, r.Rollout.Evicts, len(facts.Budgets.Selecting) > 0
 	input.ArgoRelease = r.argoRelease()
 	input.Canaries = facts.Peers.Place(r.question())
+	if input.Canaries.CopiesUnseen {
+		input.Reported = r.before.Gate
+	}
 	if facts.Budgets.Counted {
 		input.Budget = disruption.Hold(facts.Budgets.Selecting, r.Rollout, r.Brings.Newest())
 	}
@@ -103,9 +107,9 @@ func (r restart) hold(block *gate.Block, input gate.Input) Step {
 	step := Step{Status: r.status(block.Phase, block.Reason, message), RecheckAt: block.RecheckAt}
 	step.Status.Gate = &v1alpha1.Gate{
 		Reason: block.Reason, Message: words.Cut(message, maxMessage), RequeueAt: block.OpensAt, EndsAt: block.EndsAt,
-		Policies: block.Policies, Canary: block.Canary, Overridable: block.Overridable,
+		Policies: block.Policies, Canary: block.Canary, CanaryUID: block.CanaryUID, Overridable: block.Overridable,
 	}
-	if block.Canary != "" {
+	if _, waits := stored.CanaryWait(step.Status.Gate); waits {
 		step.Awaited = input.Canaries.Awaited
 	}
 	if latest := r.now.Add(longestSleep); block.Phase == v1alpha1.PhaseWaitingForGate && step.RecheckAt.After(latest) {

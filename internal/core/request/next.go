@@ -84,6 +84,7 @@ func (d decision) step() Step {
 	if !step.Status.Phase.Terminal() {
 		step.Claim = restartOf(d).claim(step.RecheckAt)
 	}
+	step.RecheckAt = instant.Earliest(step.RecheckAt, d.Soak.EndsAt)
 	changed := step.Status
 	if d.Progress.Minor {
 		changed.Progress = d.before.Progress
@@ -119,6 +120,8 @@ func (d decision) act() Step {
 		return d.interrupt()
 	case assess.Draining:
 		return d.drain()
+	case assess.Soaking:
+		return d.soak()
 	case assess.Fresh:
 		return d.endUnlessPodsDisagree()
 	case assess.Paused:
@@ -203,6 +206,8 @@ func (d decision) interrupt() Step {
 // follow shows the progress of KICK's own rollout only once it is slow.
 func (d decision) follow() Step {
 	switch {
+	case d.Soak.Pending():
+		return d.soak()
 	case d.Crashing:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, fmt.Sprintf(podsCrashing, awaited(d.facts)))
 	case d.Impasse != assess.Impasse{}:
@@ -211,6 +216,22 @@ func (d decision) follow() Step {
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, awaited(d.facts))
 	default:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, "the Pods are being replaced")
+	}
+}
+
+// soak waits for the new Pods of a canary to last. Pods in a crash loop are ready for moments, which does not end the warning.
+func (d decision) soak() Step {
+	message := fmt.Sprintf("this workload is a canary, so its new Pods have to stay ready for %s", d.facts.Scope.CanarySoak())
+	if pod := d.Soak.Restarted; pod != "" {
+		message += "; a container of Pod " + pod + " has restarted, which begins that time again"
+	}
+	switch {
+	case d.Stamp != assess.OnTemplate || !d.Stage.Executing():
+		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
+	case d.Soak.Restarted != "" && d.before.Ready().Reason == v1alpha1.ReasonPodsCrashing:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing, message)
+	default:
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonSoaking, message)
 	}
 }
 
@@ -255,6 +276,10 @@ func (d decision) takeBack() Step {
 }
 
 func (d decision) giveUp() Step {
+	if pod := d.Soak.Restarted; pod != "" {
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded, fmt.Sprintf(
+			"the new Pods of this canary have never stayed ready for %s: a container of Pod %s restarts", d.facts.Scope.CanarySoak(), pod))
+	}
 	if d.Rollout.Failed && d.Rollout.Evicts {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Rollout has not replaced its Pods: "+awaited(d.facts))
 	}

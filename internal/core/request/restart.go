@@ -14,9 +14,12 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // readPause is the longest pause while a restart waits for a source to be read.
@@ -89,14 +92,15 @@ func (r restart) pass(input gate.Input) Step {
 	case !facts.Room.Asked: // A canary needs its place only until its request shows that it has begun.
 		return Step{Need: assess.NeedRoom, Claim: r.claim(time.Time{}).Leading(input.Canaries.Leads)}
 	default:
-		return r.stamp(input.Canaries.Role())
+		return r.stamp(input.Canaries)
 	}
 }
 
 // stamp puts the restart on record.
-func (r restart) stamp(canary string) Step {
+func (r restart) stamp(place canary.Verdict) Step {
 	due := &v1alpha1.Rollout{
-		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Manual != nil, Canary: canary, Before: r.Health,
+		Stamp: r.newStamp(), StartedAt: metav1.NewMicroTime(r.now), Manual: r.Manual != nil, Before: r.Health,
+		Canary: place.Role(), Soaking: r.mayBeCanary(place) && r.facts.Scope.CanarySoak() > 0,
 	}
 	due.Streak, due.StreakWriters = r.streak()
 	cover(due, r.Changes)
@@ -123,6 +127,17 @@ func (r restart) stamp(canary string) Step {
 	r.setCauses(&status, r.Brings)
 	status.CurrentRollout = due
 	return Step{Status: status, Stamp: due.Stamp}
+}
+
+// mayBeCanary reports whether other workloads may follow this restart. That includes a restart that no canary has gone before, because
+// of an override or a label.
+func (r restart) mayBeCanary(place canary.Verdict) bool {
+	takesPart := r.facts.Scope.Canaries() > 0 || r.facts.Labelled
+	bringsSource := len(r.Brings.Without(freshness.Coverage{Changes: stored.Wish(r.facts.Manual)})) > 0
+	if r.facts.Peers == nil || len(place.Awaited) > 0 {
+		return takesPart && bringsSource
+	}
+	return slices.ContainsFunc(place.Leads, func(lead canary.Lead) bool { return !lead.Alone })
 }
 
 func coversTheSame(last, next *v1alpha1.Rollout) bool {

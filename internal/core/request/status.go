@@ -49,6 +49,9 @@ func (d decision) end(phase v1alpha1.Phase, reason, message string) Step {
 // led to another restart.
 func (d decision) finalRestart(phase v1alpha1.Phase, reason string) *v1alpha1.Rollout {
 	restart, failed := d.Restart.DeepCopy(), phase == v1alpha1.PhaseFailed
+	if restart != nil && !failed {
+		restart.Soaking = false
+	}
 	valid := d.Stamp == assess.OnTemplate
 	if d.Stamp == assess.NoStamp {
 		valid = restart != nil

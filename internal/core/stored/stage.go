@@ -91,7 +91,7 @@ func executingStage(reason string, rollout *v1alpha1.Rollout) Stage {
 		return PausedMidway
 	case v1alpha1.ReasonAwaitingManualReplacement:
 		return AwaitingReplacement
-	case v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutBlocked:
+	case v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutBlocked, v1alpha1.ReasonSoaking:
 		return RollingOut
 	case v1alpha1.ReasonRollingOut:
 		if rollout != nil && rollout.ReplacedAt != nil {

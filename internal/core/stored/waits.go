@@ -36,6 +36,14 @@ func ReleaseWait(status *v1alpha1.KickRequestStatus) (Wait, bool) {
 	return found, found == HelmInProgress || found == ReleaseFailed
 }
 
+// CanaryWait returns the wait of a request that a canary blocks, and false for any other. The gate may be nil.
+func CanaryWait(gate *v1alpha1.Gate) (Wait, bool) {
+	if gate == nil {
+		return Wait{}, false
+	}
+	return waits[gate.Reason], gate.Canary != "" || gate.CanaryUID != ""
+}
+
 // waits finds a wait by the reason in a status.
 var waits = map[string]Wait{}
 
@@ -65,6 +73,7 @@ var (
 	Downtime             = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime, Blocked, byPerson)
 	DisruptionBudget     = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDisruptionBudget, Blocked, eventually)
 	AwaitingCanary       = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCanary, Following, eventually)
+	AwaitingCopy         = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonAwaitingCopy, Blocked, eventually)
 	CanaryFailed         = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonCanaryFailed, Blocked, byPerson)
 	ConcurrencyLimit     = wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonConcurrencyLimit, Queued, soon)
 

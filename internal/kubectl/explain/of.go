@@ -291,7 +291,7 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 		return Decision{Action: ActionWait, Message: in.Facts.ToRead()}
 	case step.Status.Phase.Terminal():
 		decision.Action = ActionNothing
-	case decision.Reason == v1alpha1.ReasonRollingOut, decision.Reason == v1alpha1.ReasonPodsCrashing:
+	case slices.Contains([]string{v1alpha1.ReasonRollingOut, v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonSoaking}, decision.Reason):
 		decision.Action = ActionFollow
 	}
 	if !step.RecheckAt.IsZero() && decision.Action != ActionNothing {

@@ -332,6 +332,77 @@ spec:
                     maximum: 2147483647
                     minimum: 0
                     type: integer
+                  canaryNamespaces:
+                    description: |-
+                      canaryNamespaces selects, by their labels, the namespaces that supply the canaries of sharedSources. Workloads in other namespaces
+                      can then neither block a change nor pass it for the rest. By default every namespace of the policy can supply a canary.
+
+                      Example: {matchLabels: {stage: staging}}
+                    properties:
+                      matchExpressions:
+                        description: matchExpressions is a list of label selector
+                          requirements. The requirements are ANDed.
+                        items:
+                          description: |-
+                            A label selector requirement is a selector that contains values, a key, and an operator that
+                            relates the key and values.
+                          properties:
+                            key:
+                              description: key is the label key that the selector
+                                applies to.
+                              maxLength: 317
+                              type: string
+                            operator:
+                              description: |-
+                                operator represents a key's relationship to a set of values.
+                                Valid operators are In, NotIn, Exists and DoesNotExist.
+                              maxLength: 32
+                              type: string
+                            values:
+                              description: |-
+                                values is an array of string values. If the operator is In or NotIn,
+                                the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                the values array must be empty. This array is replaced during a strategic
+                                merge patch.
+                              items:
+                                maxLength: 63
+                                type: string
+                              maxItems: 1000
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          required:
+                          - key
+                          - operator
+                          type: object
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      matchLabels:
+                        additionalProperties:
+                          maxLength: 63
+                          type: string
+                        description: |-
+                          matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                          map is equivalent to an element of matchExpressions, whose key field is "key", the
+                          operator is "In", and the values array contains only "value". The requirements are ANDed.
+                        maxProperties: 64
+                        type: object
+                    type: object
+                    x-kubernetes-map-type: atomic
+                  canarySoak:
+                    default: 15s
+                    description: |-
+                      canarySoak is how long the new Pods of a canary have to stay ready, without a container restart, before the other workloads follow.
+                      With 0s they follow as soon as the canary's rollout is complete.
+
+                      Example: 2m
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write numbers with the units w, d, h, m or s, such
+                        as 90s, 2h 30m or 1d
+                      rule: self.matches('^ *(0|([0-9]+([.][0-9]+)? *(ms?|(?i:[wdhs]|(week|day|hour|hr|minute|min|second|sec)s?))
+                        *)+)$')
                   disruptionBudgets:
                     description: |-
                       disruptionBudgets says whether restarts respect the PodDisruptionBudgets of their Pods. With Respect, the default, a restart waits
@@ -425,6 +496,19 @@ spec:
                         as 90s, 2h 30m or 1d
                       rule: self.matches('^ *(0|([0-9]+([.][0-9]+)? *(ms?|(?i:[wdhs]|(week|day|hour|hr|minute|min|second|sec)s?))
                         *)+)$')
+                  sharedSources:
+                    description: |-
+                      sharedSources names the Secrets and ConfigMaps that are copied between the namespaces of a ClusterKickPolicy. Copies with equal
+                      content count as one change, and its canaries are chosen among all those namespaces. The field needs canary. A KickPolicy cannot
+                      have it.
+
+                      Example: [configmap/ca-bundle, secret/registry]
+                    items:
+                      maxLength: 270
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
                 type: object
               schedule:
                 description: schedule says when restarts may run. Without windows

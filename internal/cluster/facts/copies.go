@@ -1,0 +1,75 @@
+package facts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// copiesOf returns the copies of a source, for each policy of the workload that lists it in sharedSources.
+func (g *Gathering) copiesOf(ctx context.Context, name deps.Source, requests Requests) (found []canary.Copies, err error) {
+	for _, p := range g.Facts.Scope.Policies {
+		if !p.Shares(name) {
+			continue
+		}
+		copies := canary.Copies{Policy: p, Unseen: !g.ComparesCopies}
+		if g.ComparesCopies {
+			if err := g.addCopies(ctx, &copies, name, requests); err != nil {
+				return nil, err
+			}
+		}
+		found = append(found, copies)
+	}
+	return found, nil
+}
+
+func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name deps.Source, requests Requests) error {
+	var namespaces corev1.NamespaceList
+	if err := g.Scopes.Cache.List(ctx, &namespaces, client.UnsafeDisableDeepCopy); err != nil {
+		return fmt.Errorf("list the namespaces: %w", err)
+	}
+	for i := range namespaces.Items {
+		key, set := source.Key{Namespace: namespaces.Items[i].Name, Source: name}, labels.Set(namespaces.Items[i].Labels)
+		found := canary.Copy{Record: g.Scopes.Records.Get(key), Supplies: copies.Policy.SuppliesCanaries(set)}
+		if found.Record == nil || !copies.Policy.SelectsNamespace(set) {
+			continue
+		}
+		if found.Supplies {
+			var err error
+			if found.Consumers, err = g.consumersOfCopy(ctx, key, copies.Policy, requests); err != nil {
+				return err
+			}
+		}
+		if copies.All = append(copies.All, found); key.Namespace == g.Facts.Namespace {
+			copies.Own = found
+		}
+	}
+	if copies.Own.Record == nil {
+		return workload.ErrMoved // The cache does not show the namespace yet, or the source was just deleted.
+	}
+	return nil
+}
+
+// consumersOfCopy returns the consumers that are under a policy. A workload that only its namespace has brought in proves nothing to it.
+func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p policy.Policy, requests Requests) ([]canary.Consumer, error) {
+	policies, err := g.Scopes.Policies(ctx, key.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	shared, err := g.shared(ctx, key, &neighbourhood{policies, requests, map[workload.Key][]deps.Reference{}})
+	if errors.Is(err, workload.ErrMoved) {
+		return nil, nil // The record of a deleted source stays for a while.
+	}
+	return slices.DeleteFunc(shared.Consumers, func(c canary.Consumer) bool { return !slices.Contains(c.Scope.Names(), p.Name) }), err
+}

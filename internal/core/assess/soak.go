@@ -1,0 +1,93 @@
+package assess
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// A Pod without a readiness probe is ready as soon as it starts, so a complete rollout says little about a canary. Its new Pods have to
+// stay ready for a while, without a container restart.
+
+// Soak is the time for which the new Pods of a canary still have to stay ready. The zero value stands for none.
+type Soak struct {
+	EndsAt time.Time
+	// Restarted names a new Pod with a container that has restarted, empty for none.
+	Restarted string
+}
+
+// Pending reports whether the Pods have yet to last.
+func (s Soak) Pending() bool { return !s.EndsAt.IsZero() }
+
+// withSoak returns the subject of a canary whose rollout is complete with its soak, or with the record that the soak is over.
+func (s subject) withSoak() *subject {
+	if !s.Stamp.Written() || !s.Restart.Soaking || !s.Rollout.Complete {
+		return &s
+	}
+	length, pods := s.facts.Scope.CanarySoak(), s.soakingPods()
+	since := s.now // The Pods may be newer than the status of the workload.
+	if len(pods) > 0 {
+		since = pods[len(pods)-1].SteadySince
+	}
+	allBelowPartition := len(pods) == 0 && s.Rollout.Partial
+	endsAt := since.Add(length + time.Second) // The timestamps of Pods have whole seconds.
+	if length == 0 || s.Rollout.Replicas == 0 || allBelowPartition || !s.now.Before(endsAt) {
+		over := *s.Restart
+		over.Soaking, s.Restart = false, &over
+		return &s
+	}
+	s.Soak.EndsAt = endsAt
+	if i := slices.IndexFunc(pods, func(pod freshness.Pod) bool { return pod.Restarted }); i >= 0 {
+		s.Soak.Restarted = pods[i].Name
+	}
+	return &s
+}
+
+// soakingPods returns the Pods that have to last, the longest steady first. It leaves out as many as scaling has added since the restart,
+// or a busy autoscaler would begin the soak again for ever.
+func (s *subject) soakingPods() (pods []freshness.Pod) {
+	downAnyway := len(s.unready)+len(s.silentNodes) > 0
+	for _, pod := range s.facts.Pods {
+		belowPartition := s.Rollout.Partial && !s.isNew(&pod)
+		excused := pod.Unready && downAnyway
+		if pod.Terminating() || belowPartition || excused {
+			continue
+		}
+		if pod.Unready {
+			pod.SteadySince = s.now
+		}
+		pod.SteadySince = instant.Latest(pod.SteadySince, pod.ScheduledAt)
+		pods = append(pods, pod)
+	}
+	slices.SortStableFunc(pods, func(a, b freshness.Pod) int { return a.SteadySince.Compare(b.SteadySince) })
+	if before := s.Restart.Before; before != nil {
+		return pods[:min(len(pods), int(before.Replicas))]
+	}
+	return pods
+}
+
+// ownSoak assesses KICK's own restart during its soak. A newer change waits for the soak, which the other workloads need, unless that
+// change may fix the Pods or replaces the content that they try.
+func ownSoak(s *subject) Assessment {
+	a, stale := s.is(Soaking), s.undelivered(s.Changes)
+	unsteady := s.Soak.Restarted != ""
+	tried := stored.Changes(s.status.Causes)
+	replaced := slices.ContainsFunc(stale, func(line *freshness.Line) bool { return !tried[line.Source].IsZero() })
+	worthInterrupting := unsteady || replaced || manualOvertakes(s)
+	if len(stale) > 0 && worthInterrupting && !s.Rollout.Releasing {
+		a = needsRestart(a, stale)
+		a.Situation, a.MayFix = Overtaking, unsteady
+		return a
+	}
+	lastStep := s.Restart.StartedAt.Time
+	if record := s.Progress.Record; record != nil {
+		lastStep = instant.Latest(lastStep, record.MadeAt.Time)
+	}
+	if deadline := lastStep.Add(s.facts.Scope.RolloutDeadline() + s.facts.Scope.CanarySoak()); unsteady && s.now.After(deadline) {
+		return stuck(s)
+	}
+	return a
+}

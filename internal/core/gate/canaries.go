@@ -1,0 +1,57 @@
+package gate
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/stored"
+)
+
+// canaries blocks a workload until the canaries of its changes have passed.
+func canaries(input Input) *Block {
+	if !input.Stale || input.Scope.Canaries() == 0 {
+		return nil
+	}
+	verdict := input.Canaries
+	if wait, reported := stored.CanaryWait(input.Reported); reported {
+		return &Block{Wait: wait, Message: input.Reported.Message, Canary: input.Reported.Canary, CanaryUID: input.Reported.CanaryUID}
+	}
+	if len(verdict.Awaited) == 0 {
+		return nil
+	}
+	first, source := verdict.Awaited[0], fmt.Sprintf("%s %s", verdict.Source.Kind, verdict.Source.Name)
+	block := &Block{Wait: stored.AwaitingCanary, RecheckAt: input.Now.Add(othersRecheck), Canary: first.String()}
+	name, why, proceed := "the canary "+first.String(), ", because "+first.Why(), first.String()
+	if first.Namespace != input.Namespace { // The readers of this request may have no access to that namespace.
+		block.Canary, block.CanaryUID = "", first.UID
+		name, why, proceed = canary.Elsewhere, ", which is copied between namespaces", verdict.Self.String()
+	}
+	switch {
+	case first.State == canary.Behind:
+		block.Wait = stored.AwaitingCopy
+		block.Message = fmt.Sprintf("several copies of the %s have this content, and the copies in the policy's canaryNamespaces do "+
+			"not have it yet; a canary there has to try it first", source)
+	case verdict.Failed():
+		block.Wait = stored.CanaryFailed
+		block.Message = fmt.Sprintf("%[1]s failed with the change of %[2]s; correct the %[2]s, repair the canary, "+
+			"or go on regardless: kubectl kick proceed -n %[3]s %[4]s", name, source, input.Namespace, proceed)
+		if input.Scope.ClusterAsksForCanaries() {
+			block.Message += " --override"
+		}
+	default:
+		block.Message = fmt.Sprintf("%s goes first with the change of %s%s", name, source, why)
+	}
+	return block
+}
+
+func whyCanariesAllow(input Input) string {
+	switch {
+	case input.Scope.Canaries() == 0:
+		return notApplicable
+	case input.Canaries.CopiesUnseen:
+		return "only KICK's manager compares the copies of shared sources, and the request shows no wait for their canary"
+	default:
+		return cmp.Or(input.Canaries.Role(), "it waits for no canary")
+	}
+}

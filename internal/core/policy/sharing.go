@@ -1,0 +1,71 @@
+package policy
+
+import (
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+var (
+	sharedSourcesPath    = field.NewPath("spec", "restart", "sharedSources")
+	canaryNamespacesPath = field.NewPath("spec", "restart", "canaryNamespaces")
+)
+
+// parseSharing reads the fields about copies. Where one of them is invalid, each namespace keeps its own canaries.
+func (p *Policy) parseSharing(restart *v1alpha1.Restart) (faults field.ErrorList) {
+	if len(restart.SharedSources) > 0 && restart.Canary == 0 {
+		return field.ErrorList{field.Forbidden(sharedSourcesPath, "has no effect without canaries; add spec.restart.canary: 1")}
+	}
+	for i, entry := range restart.SharedSources {
+		if source, typo := deps.ParseEntry(strings.TrimSpace(entry)); typo != "" {
+			faults = append(faults, field.Invalid(sharedSourcesPath.Index(i), entry, typo))
+		} else {
+			p.SharedSources = append(p.SharedSources, source)
+		}
+	}
+	if restart.CanaryNamespaces == nil {
+		return faults
+	}
+	if len(restart.SharedSources) == 0 {
+		return field.ErrorList{field.Forbidden(canaryNamespacesPath,
+			"applies only to copied sources; list them in spec.restart.sharedSources, such as [configmap/ca-bundle]")}
+	}
+	var invalid field.ErrorList
+	if p.canaryNamespaces, invalid = parseSelector(restart.CanaryNamespaces, canaryNamespacesPath); len(invalid) > 0 {
+		p.SharedSources = nil
+	}
+	return append(faults, invalid...)
+}
+
+// refuseSharing keeps the fields about copies out of a KickPolicy. A tenant could use them to test guesses of another namespace's Secret.
+func refuseSharing(restart *v1alpha1.Restart) (faults field.ErrorList) {
+	const remedy = "spans namespaces, so a KickPolicy cannot have it; move it to a ClusterKickPolicy"
+	if len(restart.SharedSources) > 0 {
+		faults = append(faults, field.Forbidden(sharedSourcesPath, remedy))
+	}
+	if restart.CanaryNamespaces != nil {
+		faults = append(faults, field.Forbidden(canaryNamespacesPath, remedy))
+	}
+	return faults
+}
+
+// Shares reports whether the copies of a source have their canaries in common.
+func (p Policy) Shares(source deps.Source) bool { return slices.Contains(p.SharedSources, source) }
+
+// RestrictsCanaries reports whether the policy says which namespaces supply the canaries of its shared sources.
+func (p Policy) RestrictsCanaries() bool { return p.canaryNamespaces != nil }
+
+// SuppliesCanaries reports whether the canaries of shared sources may come from a namespace with these labels.
+func (p Policy) SuppliesCanaries(namespace labels.Labels) bool {
+	return p.canaryNamespaces == nil || p.canaryNamespaces.Matches(namespace)
+}
+
+// SharesSources reports whether any policy has sharedSources.
+func (s Scope) SharesSources() bool {
+	return s.any(func(p Policy) bool { return len(p.SharedSources) > 0 })
+}
