@@ -1,0 +1,116 @@
+package canary
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+var bundle = deps.Source{Kind: v1alpha1.ConfigMap, Name: "ca"}
+
+func minute(n int) time.Time { return time.Unix(1e9, 0).Add(time.Duration(n) * time.Minute) }
+
+// tenant is a namespace with one consumer. Its copy has had each letter of contents for an hour. Its consumer has tried the content
+// tried, if any, and passes or keeps crashing.
+type tenant struct {
+	name, contents string
+	tried          byte
+	passes, paused bool
+}
+
+func (n tenant) copy(p policy.Policy) Copy {
+	record, request := &observation.Record{}, &v1alpha1.KickRequest{}
+	for i := range len(n.contents) {
+		since := minute(60*i + len(n.name)) // Each copy has its own dates.
+		if i > 0 {
+			span := observation.Span{Since: record.ChangedAt, Until: since}
+			record.Earlier = append(record.Earlier, observation.Stint{Span: span, Digest: record.Fingerprint})
+		}
+		record.ChangedAt, record.Fingerprint = since, []byte{n.contents[i]}
+		if n.contents[i] != n.tried {
+			continue
+		}
+		began := metav1.NewMicroTime(since.Add(time.Minute))
+		sources := []v1alpha1.SourceChange{{Kind: bundle.Kind, Name: bundle.Name, ChangedAt: metav1.NewMicroTime(since)}}
+		restart := v1alpha1.RestartRecord{StartedAt: began, EndedAt: &began, Sources: sources, Result: v1alpha1.ReasonRolloutFailed}
+		if request.Status.Phase = v1alpha1.PhaseFailed; n.passes {
+			request.Status.Phase, restart.Result, restart.Served = v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded, true
+		}
+		request.Status.History = []v1alpha1.RestartRecord{restart}
+		request.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: began.Format(time.RFC3339), Issued: true, Covers: sources}
+	}
+	if len(n.contents) == 1 {
+		request = nil
+	}
+	found := Copy{Record: record, Supplies: !p.RestrictsCanaries() || n.name == "staging"}
+	if found.Supplies || n.name == "prod" {
+		found.Consumers = []Consumer{{
+			ID: ID{Namespace: n.name, Kind: v1alpha1.Deployment, Name: "web"}, Scope: policy.Scope{Policies: []policy.Policy{p}},
+			Rollout: rollout.State{Replicas: 1, Available: true, Paused: n.paused}, Request: request, ChangedAt: record.ChangedAt,
+		}}
+	}
+	return found
+}
+
+func TestWhomACopyWaitsFor(t *testing.T) {
+	const goes, leads = "goes", "is its own canary"
+	for name, tc := range map[string]struct {
+		restricted bool
+		own        string
+		others     []tenant
+		want       string
+	}{
+		"equal content has one canary":       {false, "ab", []tenant{{name: "dev", contents: "ab"}}, "dev is due"},
+		"the content has passed":             {false, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b', passes: true}}, goes},
+		"the content has failed":             {false, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b'}}, "dev has failed"},
+		"the failed copy was corrected":      {false, "ab", []tenant{{name: "dev", contents: "abc", tried: 'b'}}, "dev has failed"},
+		"the passed copy has moved on":       {false, "ab", []tenant{{name: "dev", contents: "abc", tried: 'b', passes: true}}, goes},
+		"other content has failed":           {false, "ax", []tenant{{name: "dev", contents: "ab", tried: 'b'}}, leads},
+		"content that returns is tried":      {false, "abab", []tenant{{name: "dev", contents: "aba", tried: 'b'}}, leads},
+		"the canary comes from staging":      {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ab"}}, "staging is due"},
+		"a held canary is awaited there":     {true, "ab", []tenant{{name: "staging", contents: "ab", paused: true}}, "staging is held"},
+		"an outsider passes for nobody":      {true, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b', passes: true}, {name: "staging", contents: "a"}}, "staging is behind"},
+		"an outsider blocks nobody":          {true, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b'}, {name: "staging", contents: "ab", tried: 'b', passes: true}}, goes},
+		"own content waits for no copy":      {true, "ax", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "a"}}, leads},
+		"staging has got other content":      {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ax"}}, leads},
+		"a rollback waits for no copy":       {true, "aba", []tenant{{name: "dev", contents: "aba"}, {name: "staging", contents: "ab"}}, leads},
+		"no canary namespace has the source": {true, "ab", []tenant{{name: "dev", contents: "ab"}}, leads},
+	} {
+		restart := v1alpha1.Restart{Canary: 1, SharedSources: []string{"configmap/ca"}}
+		if tc.restricted {
+			restart.CanaryNamespaces = &metav1.LabelSelector{}
+		}
+		p, _ := policy.Parse(&v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{Restart: restart}})
+		own := tenant{name: "prod", contents: tc.own}.copy(p)
+		local := Shared{Consumers: own.Consumers}
+		if !own.Supplies {
+			own.Consumers = nil
+		}
+		copies := Copies{Policy: p, Own: own, All: []Copy{own}}
+		for _, other := range tc.others {
+			copies.All = append(copies.All, other.copy(p))
+		}
+		self := local.Consumers[0]
+		peers := &Peers{Self: self.ID, Of: map[deps.Source]Shared{bundle: local}, Copies: map[deps.Source][]Copies{bundle: {copies}}}
+		verdict := peers.Place(Question{Scope: self.Scope, Brings: freshness.Changes{bundle: self.ChangedAt}, Available: true, Now: minute(600)})
+		got := goes
+		if len(verdict.Awaited) > 0 {
+			states := map[State]string{Behind: "is behind", Held: "is held", Due: "is due", Failed: "has failed"}
+			got = fmt.Sprint(verdict.Awaited[0].Namespace, " ", states[verdict.Awaited[0].State])
+		} else if len(verdict.Leads) > 0 {
+			got = leads
+		}
+		if got != tc.want {
+			t.Errorf("%s: %s, want %s", name, got, tc.want)
+		}
+	}
+}
