@@ -34,6 +34,8 @@ type prompt struct {
 	before  []string
 	word    string
 	several bool
+	// scanned are the kinds besides workloads that the command takes.
+	scanned []string
 }
 
 // choices lists the words that may come next. It lists none after an error, because a shell has no place to show one.
@@ -74,7 +76,8 @@ func completing(p *plugin, list choices) cobra.CompletionFunc {
 		if !cmd.Flags().Changed("request-timeout") {
 			*p.flags.Timeout = completionTimeout
 		}
-		words := list(cmd.Context(), prompt{plugin: p, before: before, word: word, several: takesSeveral(cmd)})
+		scanned := slices.DeleteFunc([]string{"configmap/", "pod/", "secret/"}, func(kind string) bool { return !strings.Contains(cmd.Use, kind) })
+		words := list(cmd.Context(), prompt{plugin: p, before: before, word: word, several: takesSeveral(cmd), scanned: scanned})
 		words = slices.DeleteFunc(words, func(choice string) bool { return !strings.HasPrefix(choice, word) })
 		if len(words) > 0 && strings.HasSuffix(words[0], "/") {
 			return words, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace // The name follows the kind.
@@ -104,7 +107,12 @@ func (p prompt) names(ctx context.Context, kind schema.GroupVersionKind, prefix 
 // workloadChoices completes KIND/NAME and KIND NAME.
 func workloadChoices(ctx context.Context, p prompt) []string {
 	kindFirst := len(p.before) > 0 && !strings.Contains(p.before[0], "/")
+	if onlyKind := kindFirst && len(p.before) == 1; len(p.before) > 0 && !onlyKind {
+		p.scanned = nil // A source or Pod is the only argument.
+	}
 	switch {
+	case len(p.scanned) == 0 && asksForScan(p.before):
+		return nil
 	case kindFirst && (p.several || len(p.before) == 1):
 		return p.workloadNames(ctx, p.before[0], "")
 	case len(p.before) > 0 && !p.several:
@@ -113,7 +121,7 @@ func workloadChoices(ctx context.Context, p prompt) []string {
 	if kind, _, found := strings.Cut(p.word, "/"); found {
 		return p.workloadNames(ctx, kind, kind+"/")
 	}
-	var kinds []string
+	kinds := p.scanned
 	for _, kind := range workload.Kinds() {
 		kinds = append(kinds, shown(workload.Key{Kind: kind}))
 	}
@@ -122,6 +130,9 @@ func workloadChoices(ctx context.Context, p prompt) []string {
 
 // workloadNames lists the workloads of a kind that the command line does not name yet.
 func (p prompt) workloadNames(ctx context.Context, typed, prefix string) []string {
+	if kind := scannedKind(typed); slices.Contains(p.scanned, strings.ToLower(kind)+"/") {
+		return p.names(ctx, corev1.SchemeGroupVersion.WithKind(kind), prefix)
+	}
 	bare, _, _ := strings.Cut(typed, ".")
 	kind, known := workload.KindNamed(bare)
 	if !known {

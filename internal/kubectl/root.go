@@ -123,7 +123,7 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	p.flags.AddFlags(flags)
 	flags.StringVar(&p.kickNamespace, "kick-namespace", "", "The namespace that KICK is installed in; by default the plugin looks for it")
 	for _, add := range []func(*plugin) *cobra.Command{
-		newStatus, newExplain, newWait, newRestart, newPreview, newCalendar, newTimeline, newDoctor, newMigrate, newVersion,
+		newScan, newStatus, newExplain, newWait, newRestart, newPreview, newCalendar, newTimeline, newDoctor, newMigrate, newVersion,
 		newProceed, newTestNotification, newOptions,
 	} {
 		root.AddCommand(add(p))

@@ -39,6 +39,8 @@ func TestUsageErrorsSayWhatIsMissing(t *testing.T) {
 		"explain", "explain web", "explain deployment", "explain deploy/", "explain deployment/web deployment/api", "explain deployment web api",
 		"wait", "wait deployment/web --timeout", "wait deployment/web --timeout 10", "status --colour", "doctor shop", "preview policy.yaml",
 		"test-notification", "test-notification chat --timeout 0", "explian",
+		"wait secret", "wait secret/db secret/tls", "wait deployment/web cm/ca", "wait secret/shop/db", "wait secret/db -l app=web", "wait pod/web-0",
+		"wait spc/vault", "explain pod/", "scan shop", "scan -l =",
 	} {
 		code, out, complaints := typeLine(t, line)
 		if code != 1 || out != "" {
@@ -65,10 +67,13 @@ func TestHelpLeavesTheConnectionFlagsToOptions(t *testing.T) {
 func TestCompletionWithoutTheHelpOfACluster(t *testing.T) {
 	for line, want := range map[string]string{
 		"expl":                    "explain :4",
-		"explain ":                "daemonset/ deployment/ rollout/ statefulset/ :6",
+		"explain ":                "configmap/ pod/ secret/ daemonset/ deployment/ rollout/ statefulset/ :6",
 		"wait st":                 "statefulset/ :6",
 		"explain deployment/":     ":4",
 		"explain deployment/web ": ":4",
+		"wait secret/db ":         ":4",
+		"wait p":                  ":4",
+		"wait deploy/web se":      ":4",
 		"doctor ":                 ":4",
 		"doctor -o ":              "text json yaml :4",
 		"status --kubec":          "--kubeconfig :4",

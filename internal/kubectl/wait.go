@@ -28,18 +28,27 @@ The last line of a workload names the Pods that KICK cannot verify. With --stric
 
 A value from an external store reaches the cluster later, through a copied Secret or the Secrets Store CSI driver. Set
 --changed-since to the time of your change in the store. Then wait also needs at least one source of each workload to have
-changed since that time, and every Pod to have mounted its CSI volumes since. It names the sources that have changed.`
+changed since that time, and every Pod to have mounted its CSI volumes since. It names the sources that have changed.
+
+With secret/NAME or configmap/NAME, it waits until no Pod has an old value, whoever owns the Pod, and names the Pods that nothing
+will restart. Use this form before you revoke a password. -A covers the sources of that name in all namespaces, and with
+--changed-since each of them has to have changed.`
 
 func newWait(p *plugin) *cobra.Command {
 	var options waitOptions
 	cmd := &cobra.Command{
-		Use:   "wait (KIND/NAME... | [KIND[,KIND]] -l SELECTOR)",
-		Short: "Wait until the Pods of workloads have the changes made so far",
+		Use:   "wait (KIND/NAME... | secret/NAME | configmap/NAME | [KIND[,KIND]] -l SELECTOR)",
+		Short: "Wait until workloads, or all users of a Secret or ConfigMap, have the changes made so far",
 		Long:  waitHelp,
-		Example: "  kubectl kick wait deployment/web statefulset/orders --timeout 10m\n" +
+		Example: "  kubectl kick wait secret/db -A --strict --timeout 30m\n" +
+			"  kubectl kick wait deployment/web statefulset/orders --timeout 10m\n" +
 			"  kubectl kick wait -A -l team=shop --strict --changed-since 2026-11-30T04:12:00Z",
 		Args: func(cmd *cobra.Command, arguments []string) error {
-			if _, err := options.workloads("", arguments); err != nil {
+			_, err := options.workloads("", arguments)
+			if asksForScan(arguments) {
+				_, err = options.source(arguments)
+			}
+			if err != nil {
 				return withUsage(cmd, err)
 			}
 			return nil
@@ -47,12 +56,15 @@ func newWait(p *plugin) *cobra.Command {
 		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
 			ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(options.timeout, 0))
 			defer cancel()
+			if asksForScan(arguments) {
+				return waitForSource(ctx, s, options, arguments)
+			}
 			return waitForWorkloads(ctx, s, options, arguments)
 		}),
 	}
 	flags := cmd.Flags()
 	flags.StringVarP(&options.selector, "selector", "l", "", "Wait for the workloads with these labels")
-	flags.BoolVarP(&options.everywhere, "all-namespaces", "A", false, "With -l, look at all namespaces")
+	flags.BoolVarP(&options.everywhere, "all-namespaces", "A", false, "With -l or a source, look at all namespaces")
 	flags.BoolVar(&options.strict, "strict", false, "Fail if some Pod may still run with old content, such as one below a partition")
 	flags.Var(&options.changedSince, "changed-since", "Also wait for a change since this time, such as 2026-11-30T04:12:00Z or 10m (ago)")
 	durationFlag(cmd, &options.timeout, "timeout", 0, "How long to wait; 0 for as long as it takes")

@@ -73,6 +73,13 @@ func LastWrite(object client.Object) time.Time {
 	return latest
 }
 
+// Dated reports whether managedFields has a timestamp for an owner of content. Otherwise LastWrite is only the creation.
+func Dated(object client.Object) bool {
+	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Time != nil && ownsContent(entry.FieldsV1)
+	})
+}
+
 // Writers names the field managers that own content of an object.
 func Writers(object client.Object) string {
 	var writers []string

@@ -128,6 +128,15 @@ func Objects() []client.Object {
 	return objects
 }
 
+// Lists returns an empty list of each built-in kind.
+func Lists() []client.ObjectList {
+	var lists []client.ObjectList
+	for _, name := range builtIn {
+		lists = append(lists, kinds[name].list())
+	}
+	return lists
+}
+
 // Known reports whether KICK restarts workloads of a kind.
 func Known(name v1alpha1.WorkloadKind) bool { return kinds[name] != nil }
 

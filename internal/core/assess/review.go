@@ -37,7 +37,7 @@ func (a Assessment) Review() Review {
 		r.Proofs = append(r.Proofs, &freshness.Line{Source: line.Source, ChangedAt: line.ChangedAt, Proof: freshness.ByTrust})
 	}
 	for _, source := range onlyInPods(s) {
-		if source.Kind == v1alpha1.ConfigMap && slices.Contains(ofServiceAccounts, source.Name) {
+		if OfServiceAccounts(source) {
 			r.Standard = append(r.Standard, source)
 		} else {
 			r.Unfollowed = append(r.Unfollowed, source)
@@ -53,8 +53,10 @@ func (a Assessment) Review() Review {
 	return r
 }
 
-// ofServiceAccounts are the ConfigMaps that clusters add to every Pod with its token. Their clients read them again by themselves.
-var ofServiceAccounts = []string{"kube-root-ca.crt", "openshift-service-ca.crt"}
+// OfServiceAccounts reports whether clusters add a source to every Pod with its token. Clients read such a source again by themselves.
+func OfServiceAccounts(source deps.Source) bool {
+	return source.Kind == v1alpha1.ConfigMap && slices.Contains([]string{"kube-root-ca.crt", "openshift-service-ca.crt"}, source.Name)
+}
 
 func onlyInPods(s *subject) (sources []deps.Source) {
 	for _, pod := range s.facts.Pods {

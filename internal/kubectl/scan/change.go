@@ -1,0 +1,155 @@
+package scan
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/resourceversion"
+
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/instant"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+)
+
+// history is what is known of the changes of one source.
+type history struct {
+	Source
+	// metadata is nil if the source is missing or not seen.
+	metadata *metav1.PartialObjectMetadata
+	// record is nil if the ledger has none. It is outdated if the source was written since, and KICK is not going to read it.
+	record   *observation.Record
+	outdated bool
+	// reborn is true if the source is known to have replaced an immutable one.
+	reborn bool
+	// doubt says why the last change may be later than known, empty if it may not.
+	doubt string
+}
+
+func (i *inventory) metadata(key source.Key) *metav1.PartialObjectMetadata {
+	return i.sources[key.Kind][types.NamespacedName{Namespace: key.Namespace, Name: key.Name}]
+}
+
+// historyOf combines the ledger and the metadata. KICK follows a source if a managed workload counts its changes.
+func (i *inventory) historyOf(key source.Key, followed bool) *history {
+	h := &history{
+		Source:   Source{Namespace: key.Namespace, Kind: key.Kind, Name: key.Name, State: UpToDate, Consumers: []Consumer{}},
+		metadata: i.metadata(key),
+	}
+	if i.ledger != nil {
+		h.record = i.ledger.Get(key)
+	}
+	if i.sources[key.Kind] == nil {
+		h.doubt = "you may not list " + string(key.Kind) + "s"
+		return h
+	}
+	if h.Missing = h.metadata == nil; h.Missing {
+		return h
+	}
+	h.WrittenAt = source.LastWrite(h.metadata)
+	if h.record != nil {
+		h.reborn = h.record.Reborn
+		order, err := resourceversion.CompareResourceVersion(h.record.ResourceVersion, h.metadata.ResourceVersion)
+		switch {
+		case err == nil && order >= 0:
+		case !followed || !i.kick.Runs():
+			h.outdated = true
+		case i.now.Before(i.readBy(h.WrittenAt)): // KICK records a change at once, and a write of labels or annotations never.
+			h.doubt = "KICK may have yet to read the last write, which takes up to " + inspect.AssumeReadAfter.String()
+		}
+	}
+	switch {
+	case h.recorded() && !h.record.ChangedAt.Equal(h.record.FirstSight):
+		h.ChangedAt, h.WrittenAt = h.record.ChangedAt, time.Time{}
+	case !source.Dated(h.metadata):
+		h.WrittenAt, h.doubt = time.Time{}, "the source has no timestamp in managedFields"
+	case h.recorded():
+		h.WrittenAt = h.record.ChangedAt
+	}
+	return h
+}
+
+func (h *history) recorded() bool { return h.record != nil && !h.outdated }
+
+// readBy returns when a running KICK is assumed to have read a write.
+func (i *inventory) readBy(written time.Time) time.Time {
+	if !i.query.WrittenBy.IsZero() {
+		written = i.query.WrittenBy
+	}
+	for _, condition := range i.kick.Deployment.Status.Conditions {
+		if condition.Type == appsv1.DeploymentAvailable {
+			written = instant.Latest(written, condition.LastTransitionTime.Time)
+		}
+	}
+	return written.Add(inspect.AssumeReadAfter)
+}
+
+// reading returns the last change that concerns a consumer. Under the empty scope only the keys that it reads count.
+func (h *history) reading(o *owner, scope policy.Scope, reference deps.Reference) (reading facts.Reading) {
+	if h.recorded() {
+		if reading, _ = facts.ReadingOf(scope, reference, h.metadata, h.record); reading.FirstSight && !scope.Managed() {
+			reading.ChangedAt = h.atTheLatest(reading.ChangedAt)
+		}
+		return reading
+	}
+	reference.Whole = reference.Whole || !scope.ByKey(source.Described(reference, h.metadata))
+	written, known := lastWrite(h.metadata, reference), time.Time{}
+	reading = facts.Reading{Source: reference.Source, ChangedAt: h.atTheLatest(written)}
+	if h.record != nil {
+		known, _ = h.record.Consumed(reference)
+	}
+	if o.request != nil { // The request has exact times for a user who may not read the ledger.
+		status := &o.request.Status
+		known = instant.Latest(known, stored.Changes(status.Causes).And(stored.Coverage(status.CurrentRollout).Changes)[reference.Source])
+		reading.FirstSight = status.AdoptedAt != nil && written.Before(status.AdoptedAt.Truncate(time.Second))
+	}
+	if known.After(written) && known.Truncate(time.Second).Equal(h.metadata.CreationTimestamp.Time) { // KICK saw it being recreated.
+		h.reborn = h.reborn || len(ownersOf(h.metadata, "immutable")) > 0
+	}
+	if !known.Before(written) {
+		reading.ChangedAt = known
+	}
+	if reading.ChangedAt.Equal(h.metadata.CreationTimestamp.Time) {
+		reading.Debut = &observation.Debut{Source: true}
+	}
+	return reading
+}
+
+// atTheLatest returns the end of the second of a write, because a Pod of that second may be older. The creation keeps its timestamp, as
+// in KICK's first read: a first deploy creates sources and Pods together.
+func (h *history) atTheLatest(written time.Time) time.Time {
+	if written.Equal(h.metadata.CreationTimestamp.Time) {
+		return written
+	}
+	return written.Add(time.Second - observation.Precision)
+}
+
+// lastWrite leaves out the field managers that own none of the consumed keys. A key without an owner may have been removed by any of them.
+func lastWrite(metadata *metav1.PartialObjectMetadata, reference deps.Reference) time.Time {
+	var narrowed metav1.PartialObjectMetadata
+	narrowed.CreationTimestamp = metadata.CreationTimestamp
+	for _, key := range reference.Keys {
+		owners := ownersOf(metadata, key)
+		reference.Whole = reference.Whole || len(owners) == 0
+		narrowed.ManagedFields = append(narrowed.ManagedFields, owners...)
+	}
+	if reference.Whole {
+		return source.LastWrite(metadata)
+	}
+	return source.LastWrite(&narrowed)
+}
+
+// ownersOf returns the field managers that may own a field or key of some name.
+func ownersOf(metadata *metav1.PartialObjectMetadata, name string) []metav1.ManagedFieldsEntry {
+	return slices.DeleteFunc(slices.Clone(metadata.ManagedFields), func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.FieldsV1 != nil && !strings.Contains(entry.FieldsV1.GetRawString(), `"f:`+name+`"`)
+	})
+}

@@ -1,0 +1,227 @@
+package scan
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/argo"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+)
+
+// checker checks the Pods of an inventory.
+type checker struct {
+	*inventory
+	followed  map[source.Key]bool
+	histories map[source.Key]*history
+}
+
+func (i *inventory) check() *Report {
+	c := checker{inventory: i, followed: map[source.Key]bool{}, histories: map[source.Key]*history{}}
+	report := &Report{Now: i.now.UTC(), Namespace: i.query.Namespace, Pods: i.pods, Sources: []Source{}, Unseen: i.unseen, Notes: i.remarks()}
+	for _, o := range i.owners {
+		for _, reference := range i.counted(o) {
+			c.followed[source.Key{Namespace: o.namespace, Source: reference.Source}] = true
+		}
+	}
+	if named := i.query.Source; named.Name != "" {
+		for key := range i.sources[named.Kind] {
+			c.history(key.Namespace, named)
+		}
+	}
+	for _, o := range i.withPods() {
+		c.checkOwner(o)
+		concerned := i.query.Source.Name == "" || i.metadata(source.Key{Namespace: o.namespace, Source: i.query.Source}) != nil
+		if o.workload != nil && concerned {
+			for _, typo := range deps.Typos(o.workload.Described().Annotations, o.workload.TemplateAnnotations()) {
+				report.Warnings = append(report.Warnings, o.String()+" in "+o.namespace+": "+typo)
+			}
+		}
+	}
+	for _, h := range c.histories {
+		h.ChangedAt, h.WrittenAt = h.ChangedAt.UTC(), h.WrittenAt.UTC()
+		report.Sources = append(report.Sources, h.Source)
+	}
+	report.sort()
+	report.Next = report.nextStep()
+	return report
+}
+
+// remarks adds what the state of KICK and the CSI driver mean for the result.
+func (i *inventory) remarks() []string {
+	notes := i.notes
+	switch {
+	case i.kick != nil && !i.kick.Runs():
+		notes = append(notes, "KICK is not running, so it records and restarts nothing: see kubectl kick doctor")
+	case i.kickAbsent() && len(i.policies) > 0:
+		notes = append(notes, "No KICK is in namespace "+i.KickNamespace+": if it is elsewhere, add --kick-namespace")
+	}
+	if i.csiPods > 0 {
+		notes = append(notes, "The CSI volumes of "+words.Count(i.csiPods, "Pod", "Pods")+" are not checked: use kubectl kick explain KIND/NAME")
+	}
+	return notes
+}
+
+func (i *inventory) kickAbsent() bool { return i.kick == nil && !i.kickUnseen }
+
+// counted returns the references of an owner whose changes count for KICK.
+func (i *inventory) counted(o *owner) []deps.Reference {
+	return slices.DeleteFunc(slices.Clone(o.references), func(reference deps.Reference) bool {
+		metadata := i.metadata(source.Key{Namespace: o.namespace, Source: reference.Source})
+		return metadata == nil || !o.scope.AdmitsSource(source.Described(reference, metadata))
+	})
+}
+
+func (c *checker) history(namespace string, name deps.Source) *history {
+	key := source.Key{Namespace: namespace, Source: name}
+	if c.histories[key] == nil {
+		c.histories[key] = c.historyOf(key, c.followed[key])
+	}
+	return c.histories[key]
+}
+
+// checkOwner adds an owner to each source that its Pods use. KICK's own assessment answers for the sources that KICK follows.
+func (c *checker) checkOwner(o *owner) {
+	o.pods = freshness.Declaring(o.pods, o.references)
+	review := c.review(o)
+	for _, reference := range o.uses() {
+		if named := c.query.Source; named.Name != "" && named != reference.Source {
+			continue
+		}
+		u := use{owner: o, reference: reference, history: c.history(o.namespace, reference.Source)}
+		if n := slices.IndexFunc(review.Proofs, func(line *freshness.Line) bool { return line.Source == reference.Source }); n >= 0 {
+			u.line, u.review = review.Proofs[n], &review
+			u.trusted = u.line.Proof == freshness.ByTrust
+		}
+		if checked := u.line != nil && !u.trusted; !checked && u.history.metadata != nil {
+			observed := facts.ObservedIn([]facts.Reading{u.history.reading(o, policy.Scope{}, reference)})
+			evidence := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: o.pods}, Debuts: observed.Debuts, Returned: observed.Returned}
+			changes := freshness.Changes{reference.Source: observed.Changes[reference.Source]}
+			u.line = freshness.Check(evidence, changes).Of(changes)[0]
+		}
+		consumer := u.consumer()
+		if consumer.State.Stale() {
+			consumer.Restart = c.restartOf(&u, consumer.Pods)
+		}
+		h := u.history
+		h.Consumers, h.State = append(h.Consumers, consumer), slices.MinFunc([]State{h.State, consumer.State}, State.compare)
+	}
+}
+
+// review assesses a managed workload. It needs no revision: the Pods of a revision that proves a change are younger than the change too.
+func (c *checker) review(o *owner) assess.Review {
+	if !o.scope.Managed() || o.runsAs != "" {
+		return assess.Review{}
+	}
+	var readings []facts.Reading
+	for _, reference := range c.counted(o) {
+		readings = append(readings, c.history(o.namespace, reference.Source).reading(o, o.scope, reference))
+	}
+	w := o.workload
+	known := assess.Facts{
+		Namespace: o.namespace, Scope: o.scope, References: o.references, Observed: *facts.ObservedIn(readings), Live: true,
+		Stamp: w.Stamp(), CreatedAt: w.Object().GetCreationTimestamp().Time, Rollout: w.Rollout(), Snapshot: freshness.Snapshot{Pods: o.pods},
+	}
+	if r, is := w.Object().(*workload.Rollout); is {
+		known.Rollout, known.Eviction = r.StateWith(o.whole, c.now), &argo.Eviction{Rollout: &r.Rollout, Pods: o.whole}
+	}
+	var status *v1alpha1.KickRequestStatus
+	if o.request != nil {
+		status, known.Manual, known.RequestGeneration = &o.request.Status, o.request.Spec.Manual, o.request.Generation
+	}
+	return assess.Of(status, &known, inspect.Settings(c.kick).TTL, c.now).Review()
+}
+
+// use is the use of one source by the Pods of one owner.
+type use struct {
+	owner     *owner
+	reference deps.Reference
+	history   *history
+	// line is the result of the check, nil if the source is missing or not seen.
+	line *freshness.Line
+	// review is nil unless KICK restarts the owner for this source. trusted is true if adoption: Trust covers the last change.
+	review  *assess.Review
+	trusted bool
+}
+
+func (u *use) consumer() Consumer {
+	lacking := map[string]bool{}
+	if u.line != nil {
+		for _, reading := range u.line.Readings {
+			lacking[reading.Name] = reading.Ground == freshness.Older && u.line.Proof == freshness.Unproven
+		}
+		for _, pod := range u.line.Terminating {
+			lacking[pod.Name] = true
+		}
+	}
+	consumer := Consumer{Owner: u.owner.String()}
+	for n := range u.owner.pods {
+		pod := &u.owner.pods[n]
+		if slices.ContainsFunc(pod.Fetches, func(fetch deps.Reference) bool { return fetch.Source == u.reference.Source }) {
+			consumer.Pods = append(consumer.Pods, Pod{pod.Name, pod.ScheduledAt.UTC(), pod.Terminating(), u.finding(pod, lacking[pod.Name])})
+		}
+	}
+	slices.SortFunc(consumer.Pods, func(a, b Pod) int { return cmp.Or(a.State.compare(b.State), cmp.Compare(a.Name, b.Name)) })
+	consumer.Finding = consumer.Pods[0].Finding
+	return consumer
+}
+
+// finding puts the result of the check into words.
+func (u *use) finding(pod *freshness.Pod, lacks bool) Finding {
+	h := u.history
+	existed := u.reference.Required || h.record != nil
+	started := slices.ContainsFunc(u.reference.Readers, func(r deps.Reader) bool { return !pod.Runs[r.Container].First.IsZero() })
+	switch {
+	case pod.ScheduledAt.IsZero():
+		return Finding{UpToDate, "it is not scheduled, so it has read nothing"}
+	case h.Missing && existed && started:
+		return Finding{Deleted, "it has started with a source that no longer exists"}
+	case h.Missing:
+		return Finding{UpToDate, "the source does not exist"}
+	case lacks && !u.trusted:
+		return u.howOld(pod)
+	case h.doubt != "":
+		return Finding{Unknown, h.doubt}
+	case lacks:
+		return Finding{Assumed, "it is older than the last write, and the policy has adoption: Trust"}
+	case h.reborn:
+		return Finding{Assumed, "an immutable source was recreated under this name, and a kubelet may serve its old copy: use a new name"}
+	default:
+		return Finding{UpToDate, "it started with the current value of the keys that it reads"}
+	}
+}
+
+// howOld tells a Pod that must have the old value from one that may have read the source again.
+func (u *use) howOld(pod *freshness.Pod) Finding {
+	second := u.line.ChangedAt.Truncate(time.Second)
+	if pod.ScheduledAt.Equal(second) {
+		return Finding{PerhapsOld, "it was scheduled in the second of the write"}
+	}
+	for _, reader := range deps.Find(deps.Merge(u.owner.fixed[pod.Name]), u.reference.Source).Readers {
+		if start := pod.Runs[reader.Container].Present; !start.IsZero() && start.Before(second) {
+			how := map[deps.Channel]string{deps.Environment: "its environment", deps.Volume: "a subPath"}[reader.Channel]
+			return Finding{Old, "container " + reader.Container + " has the source in " + how + ", which is never refreshed"}
+		}
+	}
+	for _, reader := range u.reference.Readers {
+		switch start := pod.Runs[reader.Container].Present; {
+		case start.IsZero() || !start.Before(second):
+		case reader.Channel == deps.Volume:
+			return Finding{PerhapsOld, "its volume gets the new files, and container " + reader.Container + " may not read them again"}
+		case reader.Channel == deps.Environment:
+			return Finding{PerhapsOld, "init container " + reader.Container + " has read the old value"}
+		default:
+			return Finding{PerhapsOld, "an annotation of the workload names the source, and the Pod is older than the write"}
+		}
+	}
+	return Finding{PerhapsOld, "it was scheduled before the write, and its containers started later or have yet to start"}
+}

@@ -1,0 +1,143 @@
+package scan
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/csi"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// owner is a workload or any other controller of Pods, or a Pod without a controller.
+type owner struct {
+	metav1.OwnerReference
+	namespace string
+	pods      []freshness.Pod
+	// fixed holds, by Pod, the fetches that the kubelet never refreshes while their container runs.
+	fixed map[string][]deps.Reference
+	// whole holds the Pods of an Argo Rollout, because only they show how far its restart has come.
+	whole []corev1.Pod
+
+	// The other fields are set for the kinds that KICK restarts.
+	workload *workload.Workload
+	scope    policy.Scope
+	// references come from the workload's template and annotations.
+	references []deps.Reference
+	request    *v1alpha1.KickRequest
+	// runsAs names the workload that runs this one's template, empty for none.
+	runsAs string
+}
+
+// String is KIND/NAME. Whoever creates a Pod can write any text there.
+func (o *owner) String() string { return words.Cut(strings.ToLower(o.Kind)+"/"+o.Name, 320) }
+
+func (i *inventory) readPods(ctx context.Context) error {
+	i.addWorkloads()
+	options := &client.ListOptions{LabelSelector: i.query.Labels}
+	if i.query.Pod != "" {
+		client.MatchingFields{metav1.ObjectNameField: i.query.Pod}.ApplyToList(options)
+	}
+	if err := i.each(ctx, &corev1.PodList{}, func(pod client.Object) { i.addPod(pod.(*corev1.Pod)) }, options); err != nil {
+		return fmt.Errorf("list the Pods: %w", err)
+	}
+	return nil
+}
+
+// addPod keeps only the evidence of a Pod, with its owner.
+func (i *inventory) addPod(pod *corev1.Pod) {
+	evidence, runs := freshness.PodOf(pod)
+	if !runs {
+		return
+	}
+	if i.pods++; len(csi.Classes(&pod.Spec)) > 0 {
+		i.csiPods++
+	}
+	o := i.ownerOf(pod)
+	o.pods, o.fixed[pod.Name] = append(o.pods, evidence), fixedFetches(pod.Spec)
+	if o.workload != nil && o.workload.Rollout().Evicts {
+		o.whole = append(o.whole, *pod)
+	}
+}
+
+func (i *inventory) addWorkloads() {
+	i.owners = map[types.UID]*owner{}
+	runsAs, policiesIn := map[workload.Key]string{}, i.policiesIn()
+	for _, w := range i.workloads {
+		if referenced, found := w.Lender(); found {
+			runsAs[referenced] = w.Key.ID().String()
+		}
+	}
+	for _, w := range i.workloads {
+		scope := policy.ScopeOf(policiesIn(w.Key.Namespace), w.Described())
+		listed, patterns := scope.Listed()
+		for _, kind := range patterns {
+			for key := range i.sources[kind] {
+				if name := (deps.Source{Kind: kind, Name: key.Name}); key.Namespace == w.Key.Namespace && scope.Lists(name) {
+					listed = append(listed, name)
+				}
+			}
+		}
+		i.owners[w.UID()] = &owner{
+			OwnerReference: w.OwnerReference(), namespace: w.Key.Namespace, fixed: map[string][]deps.Reference{},
+			workload: w, scope: scope, request: i.requests[w.UID()], runsAs: runsAs[w.Key],
+			references: deps.With(w.References(), deps.Foreign, slices.DeleteFunc(listed, w.ReadsCopyOf)...),
+		}
+	}
+}
+
+// ownerOf goes by the UID. A reference to an owner in another namespace is invalid, and the Pod then counts as having none.
+func (i *inventory) ownerOf(pod *corev1.Pod) *owner {
+	itself := &metav1.OwnerReference{APIVersion: "v1", Kind: "Pod", Name: pod.Name, UID: pod.UID}
+	reference := cmp.Or(metav1.GetControllerOfNoCopy(pod), itself)
+	reference = cmp.Or(i.setOwners[reference.UID], reference)
+	if known := i.owners[reference.UID]; known != nil && known.namespace != pod.Namespace {
+		reference = itself
+	}
+	if i.owners[reference.UID] == nil {
+		i.owners[reference.UID] = &owner{OwnerReference: *reference, namespace: pod.Namespace, fixed: map[string][]deps.Reference{}}
+	}
+	return i.owners[reference.UID]
+}
+
+// fixedFetches returns the fetches for environments and subPaths, of the containers that last as long as the Pod.
+func fixedFetches(spec corev1.PodSpec) []deps.Reference {
+	sidecars := slices.DeleteFunc(slices.Clone(spec.InitContainers), func(c corev1.Container) bool { return c.RestartPolicy == nil })
+	spec.InitContainers, spec.Containers = nil, slices.Concat(sidecars, spec.Containers)
+	whole := func(mount corev1.VolumeMount) bool { return mount.SubPath == "" && mount.SubPathExpr == "" }
+	for i := range spec.Containers {
+		spec.Containers[i].VolumeMounts = slices.DeleteFunc(slices.Clone(spec.Containers[i].VolumeMounts), whole)
+	}
+	return deps.Fetches(&spec)
+}
+
+// uses returns the sources that the Pods use, once the declarations of their workload are among their fetches.
+func (o *owner) uses() []deps.Reference {
+	var fetches []deps.Reference
+	for _, pod := range o.pods {
+		fetches = append(fetches, pod.Fetches...)
+	}
+	return deps.Merge(fetches)
+}
+
+// withPods returns the owners that have Pods, in a stable order.
+func (i *inventory) withPods() []*owner {
+	owners := slices.DeleteFunc(slices.Collect(maps.Values(i.owners)), func(o *owner) bool { return len(o.pods) == 0 })
+	slices.SortFunc(owners, func(a, b *owner) int {
+		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.Name, b.Name))
+	})
+	return owners
+}

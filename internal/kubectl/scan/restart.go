@@ -1,0 +1,129 @@
+package scan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// Restart says what would replace the stale Pods of an owner.
+type Restart struct {
+	// Automatic is true if nobody has to act. Summary says who restarts the Pods, or else why nothing does.
+	Automatic bool   `json:"automatic"`
+	Summary   string `json:"summary"`
+	// Remedy is what a person can do: a command, where there is one.
+	Remedy string `json:"remedy,omitempty"`
+}
+
+// restartAnnotations ask other operators for a restart, by the API group and kind of the Pods' controller.
+var restartAnnotations = map[string]string{
+	"core.strimzi.io/StrimziPodSet": "strimzi.io/manual-rolling-update=true",
+	"postgresql.cnpg.io/Cluster":    v1alpha1.RestartedAtAnnotation + `="$(date -u +%FT%TZ)"`,
+}
+
+func (i *inventory) restartOf(u *use, pods []Pod) Restart {
+	o := u.owner
+	target := fmt.Sprintf("%s -n %s", o, o.namespace)
+	switch {
+	case !slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating }):
+		return Restart{Automatic: true, Summary: "the end of its terminating Pods"}
+	case u.history.Missing:
+		return Restart{Summary: "the source is missing", Remedy: "create " + u.reference.Entry() + " again, or remove it from " + o.String()}
+	case o.workload == nil:
+		return o.otherRestart()
+	case o.runsAs != "":
+		return Restart{Summary: "a restart would start a release of " + o.runsAs, Remedy: "scale " + o.String() + " to zero, or delete its Pods"}
+	case o.workload.Rollout().OnDelete:
+		return Restart{Summary: "its update strategy is OnDelete", Remedy: "delete the Pods of " + o.String()}
+	case !o.scope.Managed() || i.kickAbsent():
+		command := workload.RestartCommand(o.workload.Key.Kind)
+		if !workload.BuiltIn(o.workload.Key.Kind) {
+			target = o.Name + " -n " + o.namespace
+		}
+		return Restart{Summary: "KICK does not manage it", Remedy: command + " " + target}
+	case u.history.metadata.Labels[policy.IgnoreLabel] == "true":
+		return Restart{Summary: "the source has the label " + policy.IgnoreLabel, Remedy: "kubectl kick restart " + target}
+	case u.review == nil:
+		return Restart{Summary: "no policy follows this source for it", Remedy: "kubectl kick restart " + target}
+	case i.kick != nil && !i.kick.Runs():
+		return Restart{Summary: "KICK is not running", Remedy: "kubectl kick doctor"}
+	default:
+		return u.restartByKick(target)
+	}
+}
+
+func (u *use) restartByKick(target string) Restart {
+	o, state, explain := u.owner, u.review.Rollout, "kubectl kick explain "+target
+	switch {
+	case o.scope.Suspended():
+		return Restart{Summary: "its policy is suspended", Remedy: explain}
+	case o.scope.DryRun():
+		return Restart{Summary: "its policy is a dry run", Remedy: explain}
+	case u.review.Delivery() == assess.Undeliverable:
+		return Restart{Summary: "KICK's restart has failed", Remedy: explain}
+	case state.Paused:
+		return Restart{Summary: "it is paused", Remedy: "kubectl rollout resume " + target}
+	case state.Complete && state.Partial && len(u.review.Brings) == 0:
+		return Restart{Summary: "the Pods are below its partition", Remedy: "lower the partition of " + o.String()}
+	case o.request != nil && !o.request.Status.Phase.Terminal():
+		return Restart{Automatic: true, Summary: "KICK (" + cmp.Or(o.request.Status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"}
+	case !u.history.recorded():
+		return Restart{Automatic: true, Summary: "KICK, if the write has changed the content", Remedy: "kubectl kick restart " + target}
+	default:
+		return Restart{Automatic: true, Summary: "KICK"}
+	}
+}
+
+// otherRestart is for the owners that KICK cannot restart. A name enters a command only if it is harmless in a shell.
+func (o *owner) otherRestart() Restart {
+	group, _, _ := strings.Cut(o.APIVersion, "/")
+	switch annotation := restartAnnotations[group+"/"+o.Kind]; {
+	case annotation != "" && len(validation.IsDNS1123Subdomain(o.Name)) == 0:
+		return Restart{Summary: "its operator has to be asked", Remedy: fmt.Sprintf("kubectl annotate --overwrite %s.%s/%s -n %s %s",
+			strings.ToLower(o.Kind), group, o.Name, o.namespace, annotation)}
+	case o.Kind == "Pod":
+		return Restart{Summary: "it has no controller", Remedy: "delete " + o.String() + " and create it again"}
+	case o.Kind == "Job":
+		return Restart{Summary: "a Job runs to its end", Remedy: "let " + o.String() + " finish, or delete it"}
+	case workload.Known(v1alpha1.WorkloadKind(o.Kind)):
+		return Restart{Summary: "it is deleted, or you may not list its kind", Remedy: "restart " + o.String()}
+	default:
+		return Restart{Summary: "KICK does not restart this kind", Remedy: "restart " + o.String() + " by its own means, or delete its Pods"}
+	}
+}
+
+// nextStep prefers what needs a person to what KICK does anyway.
+func (r *Report) nextStep() (step string) {
+	for _, source := range r.Sources {
+		for _, consumer := range source.Consumers {
+			switch restart := consumer.Restart; {
+			case restart.Automatic:
+				step = cmp.Or(step, "kubectl kick wait "+source.Entry()+" -n "+source.Namespace)
+			case restart.Remedy != "":
+				return restart.Remedy
+			}
+		}
+	}
+	switch {
+	case step != "":
+		return step
+	case len(r.Unseen) > 0:
+		return "run this again as a user who may list what was not seen"
+	case len(r.Warnings) > 0:
+		return "correct the annotations that the warnings name"
+	case !r.Verified():
+		return "kubectl kick explain " + r.Sources[0].Entry() + " -n " + r.Sources[0].Namespace
+	case r.Namespace != "":
+		return "check all namespaces with kubectl kick scan -A"
+	default:
+		return "after a rotation, and before you revoke the old value, run kubectl kick wait secret/NAME -A --strict"
+	}
+}

@@ -1,0 +1,173 @@
+// Package scan finds the Pods that run on old Secrets and ConfigMaps, whoever owns the Pods and whether or not KICK is installed. It lists
+// each kind once, fetches only the metadata of sources, and writes nothing. freshness.Check and assess decide whether a Pod has a change.
+package scan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+)
+
+// Query says what to check. The zero value stands for all Pods and sources of the cluster.
+type Query struct {
+	Namespace string
+	// Labels and Pod narrow the Pods, by their labels and to one name.
+	Labels labels.Selector
+	Pod    string
+	// Source narrows the sources to those of one kind and name. The report then also lists the ones that no Pod uses.
+	Source deps.Source
+	// WrittenBy is the time up to which writes count, zero for the timestamp of each write. The removal of a key has no timestamp.
+	WrittenBy time.Time
+}
+
+// State says whether a Pod has the current value of a source.
+type State string
+
+// The states.
+const (
+	// Old: a running container has a copy that the kubelet never refreshes.
+	Old State = "old"
+	// PerhapsOld: the Pod is older than the change, and may have read the source again since.
+	PerhapsOld State = "perhaps old"
+	// Deleted: the Pod runs on a source that no longer exists.
+	Deleted State = "source deleted"
+	// Unknown: the time of the source's last change is not known.
+	Unknown State = "unknown"
+	// Assumed: KICK treats the Pod as up to date, and cannot verify that.
+	Assumed State = "assumed"
+	// UpToDate: the Pod provably has the current value, or has yet to read one.
+	UpToDate State = "up to date"
+)
+
+var worstFirst = []State{Old, PerhapsOld, Deleted, Unknown, Assumed, UpToDate}
+
+func (s State) compare(other State) int {
+	return slices.Index(worstFirst, s) - slices.Index(worstFirst, other)
+}
+
+// Stale reports whether the evidence speaks against the Pod. For Unknown and Assumed there is none.
+func (s State) Stale() bool { return s.compare(Unknown) < 0 }
+
+// Report is the result of a scan. The plugin prints it as JSON, so it holds no label or annotation of any source.
+type Report struct {
+	Now time.Time `json:"now"`
+	// Namespace is empty for all namespaces.
+	Namespace string `json:"namespace,omitempty"`
+	// Pods counts the Pods that have not finished.
+	Pods int `json:"pods"`
+	// Sources has the worst first.
+	Sources []Source `json:"sources"`
+	// Unseen lists what the user may not read, and Warnings the misspelt declarations of sources. Either may hide old Pods.
+	Unseen   []string `json:"notSeen,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	// Notes say what else limits the result.
+	Notes []string `json:"notes,omitempty"`
+	Next  string   `json:"next"`
+}
+
+// Source is a Secret or ConfigMap with its consumers, the worst first.
+type Source struct {
+	Namespace string              `json:"namespace"`
+	Kind      v1alpha1.SourceKind `json:"kind"`
+	Name      string              `json:"name"`
+	State     State               `json:"state"`
+	// ChangedAt is set if KICK saw the content change. Otherwise WrittenAt is the last write by an owner of the content, if known.
+	ChangedAt time.Time `json:"changedAt,omitzero"`
+	WrittenAt time.Time `json:"writtenAt,omitzero"`
+	// Missing is true if the source does not exist.
+	Missing   bool       `json:"missing,omitempty"`
+	Consumers []Consumer `json:"consumers"`
+}
+
+// Consumer is an owner of Pods that use a source. State and Why are those of its worst Pod.
+type Consumer struct {
+	// Owner is KIND/NAME. A Pod without a controller is its own owner.
+	Owner string `json:"owner"`
+	Finding
+	Pods []Pod `json:"pods"`
+	// Restart is set if some Pod is stale.
+	Restart Restart `json:"restart,omitzero"`
+}
+
+// Pod is the result for one Pod and one source.
+type Pod struct {
+	Name        string    `json:"name"`
+	ScheduledAt time.Time `json:"scheduledAt,omitzero"`
+	Terminating bool      `json:"terminating,omitempty"`
+	Finding
+}
+
+// Finding is a state with its reason.
+type Finding struct {
+	State State  `json:"state"`
+	Why   string `json:"why"`
+}
+
+// Run reads the cluster and checks the Pods.
+func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report, error) {
+	found, err := read(ctx, cluster, query)
+	if err != nil {
+		return nil, err
+	}
+	return found.check(), nil
+}
+
+// sort puts the worst first, then goes by rank, and then puts first the source that has been old for longest.
+func (r *Report) sort() {
+	for _, source := range r.Sources {
+		slices.SortFunc(source.Consumers, func(a, b Consumer) int { return cmp.Or(a.State.compare(b.State), cmp.Compare(a.Owner, b.Owner)) })
+	}
+	slices.SortFunc(r.Sources, func(a, b Source) int {
+		return cmp.Or(a.State.compare(b.State), a.rank()-b.rank(), a.Time().Compare(b.Time()),
+			cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+	})
+}
+
+// rank puts Secrets before ConfigMaps, and last the ConfigMaps that nearly every Pod mounts.
+func (s *Source) rank() int {
+	switch {
+	case s.Kind == v1alpha1.Secret:
+		return 0
+	case !assess.OfServiceAccounts(deps.Source{Kind: s.Kind, Name: s.Name}):
+		return 1
+	default:
+		return 2
+	}
+}
+
+// Time is that of the last change or write, zero if unknown.
+func (s *Source) Time() time.Time { return cmp.Or(s.ChangedAt, s.WrittenAt) }
+
+// Entry names the source as the commands accept it.
+func (s *Source) Entry() string { return deps.Source{Kind: s.Kind, Name: s.Name}.Entry() }
+
+// Affected names the Pods that are not up to date.
+func (c *Consumer) Affected() (names []string) {
+	for _, pod := range c.Pods {
+		if pod.State != UpToDate {
+			names = append(names, pod.Name)
+		}
+	}
+	return names
+}
+
+// DropUpToDate removes the sources and consumers whose Pods are all up to date.
+func (r *Report) DropUpToDate() {
+	r.Sources = slices.DeleteFunc(r.Sources, func(s Source) bool { return s.State == UpToDate })
+	for i := range r.Sources {
+		r.Sources[i].Consumers = slices.DeleteFunc(r.Sources[i].Consumers, func(c Consumer) bool { return c.State == UpToDate })
+	}
+}
+
+// Verified reports whether everything could be checked, and every Pod is up to date.
+func (r *Report) Verified() bool {
+	return len(r.Unseen)+len(r.Warnings) == 0 && !slices.ContainsFunc(r.Sources, func(s Source) bool { return s.State != UpToDate })
+}

@@ -1,0 +1,195 @@
+package scan
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/text"
+)
+
+// BlindSpots says what no scan can see.
+const BlindSpots = "Not checked: programs that read a source through the API without declaring it, image pull secrets, " +
+	"files of Vault's agent, and consumers outside the cluster."
+
+// The limits of the text. JSON has none.
+const mostRows, mostRowsOfASource, mostPods, mostRemarks = 50, 10, 20, 10
+
+// WriteTable writes a row for each source and consumer with stale Pods. A wide table has more columns, and no limit of rows.
+func (r *Report) WriteTable(out io.Writer, wide bool) error {
+	w := text.NewWriter(out)
+	rows := [][]string{{"NAMESPACE", "SOURCE", "LAST", "WORKLOAD", "PODS", "STATE", "RESTARTED BY", "TIME", "WHY", "POD NAMES", "REMEDY"}}
+	stale, doubts, omitted := map[string]bool{}, map[string][]string{}, map[string]int{}
+	for _, source := range r.Sources {
+		for n, c := range source.Consumers {
+			if !c.State.Stale() {
+				why := string(c.State) + ", because " + c.Why
+				doubts[why] = append(doubts[why], source.Entry()+" in "+source.Namespace)
+				continue
+			}
+			for _, name := range c.Affected() {
+				stale[source.Namespace+"/"+name] = true
+			}
+			if full := n >= mostRowsOfASource || len(rows) > mostRows; full && !wide {
+				omitted[source.Entry()]++
+				continue
+			}
+			rows = append(rows, []string{
+				source.Namespace, source.Entry(), source.Age(r.Now), c.Owner, fmt.Sprintf("%d/%d", len(c.Affected()), len(c.Pods)),
+				string(c.State), c.Restart.short(), timestamp(source.Time()), c.Why, words.Some(c.Affected()), cmp.Or(c.Restart.Remedy, "-"),
+			})
+		}
+	}
+	first, last := min(len(r.Namespace), 1), slices.Index(rows[0], "TIME")
+	if wide {
+		last = len(rows[0])
+	}
+	if len(rows) > 1 {
+		w.Table(func(row func(...string)) {
+			for _, cells := range rows {
+				row(cells[first:last]...)
+			}
+		})
+		var more []string
+		for _, name := range slices.Sorted(maps.Keys(omitted)) {
+			more = append(more, fmt.Sprintf("%d of %s", omitted[name], name))
+		}
+		w.List("More rows, which -o wide shows:", Limited(more))
+		w.Line("")
+	}
+	w.Line("%s", r.summary(len(stale)))
+	var unverified []string
+	for _, why := range slices.Sorted(maps.Keys(doubts)) {
+		unverified = append(unverified, words.Some(slices.Compact(doubts[why]))+": "+why)
+	}
+	w.List("Not verified:", unverified)
+	return r.writeEnd(w)
+}
+
+func (r *Report) summary(stale int) string {
+	pods := words.Count(r.Pods, "Pod", "Pods") + " in " + r.Where()
+	switch {
+	case r.Pods == 0:
+		return "Found no running Pod to check in " + r.Where() + "."
+	case stale > 0:
+		return fmt.Sprintf("Checked %s: %d may have an old value.", pods, stale)
+	case !r.Verified():
+		return "Checked " + pods + " in part: the result is incomplete."
+	default:
+		return "Checked " + pods + ": every Secret and ConfigMap in use is up to date."
+	}
+}
+
+// WriteDetails writes each source with all its consumers and their Pods.
+func (r *Report) WriteDetails(out io.Writer) error {
+	w := text.NewWriter(out)
+	for _, source := range r.Sources {
+		w.Line("%s in %s: %s", source.Entry(), source.Namespace, strings.TrimSuffix(source.Age(r.Now)+", at "+timestamp(source.Time()), ", at -"))
+		if len(source.Consumers) == 0 {
+			w.Line("  No running Pod refers to it.")
+		}
+		for _, c := range source.Consumers[:min(len(source.Consumers), mostRows)] {
+			w.Line("  %s", c.Sentence())
+			for _, pod := range c.Pods[:min(len(c.Pods), mostPods)] {
+				w.Line("    Pod %s, scheduled %s: %s: %s", pod.Name, timestamp(pod.ScheduledAt), pod.State, pod.Why)
+			}
+			if more := len(c.Pods) - mostPods; more > 0 {
+				w.Line("    … and %d more; -o json shows all", more)
+			}
+		}
+		if more := len(source.Consumers) - mostRows; more > 0 {
+			w.Line("  … and %d more; -o json shows all", more)
+		}
+	}
+	if len(r.Sources) == 0 {
+		w.Line("It uses no Secret or ConfigMap.")
+	}
+	return r.writeEnd(w)
+}
+
+func (r *Report) writeEnd(w *text.Writer) error {
+	w.List("Not seen:", r.Unseen)
+	w.List("Warnings:", Limited(r.Warnings))
+	w.List("Notes:", slices.Concat(r.Notes, r.Legend()))
+	w.Line("\n%s\nNext: %s", BlindSpots, r.Next)
+	return w.Err()
+}
+
+// Legend says which of the times in the report are exact.
+func (r *Report) Legend() (lines []string) {
+	if slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.ChangedAt.IsZero() }) {
+		lines = append(lines, `"changed" is exact: KICK saw the content change`)
+	}
+	if slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.WrittenAt.IsZero() }) {
+		lines = append(lines, `"written" comes from managedFields: that write may have changed no value, and the removal of a key has no timestamp`)
+	}
+	return lines
+}
+
+// Limited cuts a long list of lines.
+func Limited(lines []string) []string {
+	if len(lines) <= mostRemarks {
+		return lines
+	}
+	return append(slices.Clip(lines[:mostRemarks]), fmt.Sprintf("… and %d more", len(lines)-mostRemarks))
+}
+
+// Where names the namespaces of the report.
+func (r *Report) Where() string {
+	if r.Namespace == "" {
+		return "all namespaces"
+	}
+	return "namespace " + r.Namespace
+}
+
+// Age says how long ago the source was changed or written.
+func (s *Source) Age(now time.Time) string {
+	ago := duration.HumanDuration(max(0, now.Sub(s.Time()))) + " ago"
+	switch {
+	case s.Missing:
+		return "missing"
+	case !s.ChangedAt.IsZero():
+		return "changed " + ago
+	case !s.WrittenAt.IsZero():
+		return "written " + ago
+	default:
+		return "unknown"
+	}
+}
+
+// Sentence gives the state of a consumer, and what follows from it.
+func (c *Consumer) Sentence() string {
+	if c.State == UpToDate {
+		return c.Owner + ": up to date"
+	}
+	said := fmt.Sprintf("%s: %s, in %d of %s", c.Owner, c.State, len(c.Affected()), words.Count(len(c.Pods), "Pod", "Pods"))
+	switch restart := c.Restart; {
+	case !c.State.Stale():
+		return said + ", because " + c.Why
+	case restart.Automatic:
+		return said + "; waiting for " + restart.Summary
+	default:
+		return said + "; nothing will restart it, because " + restart.Summary + "; to fix: " + restart.Remedy
+	}
+}
+
+func (r Restart) short() string {
+	if r.Automatic {
+		return r.Summary
+	}
+	return "nothing: " + r.Summary
+}
+
+func timestamp(at time.Time) string {
+	if at.IsZero() {
+		return "-"
+	}
+	return at.Format(time.RFC3339Nano)
+}

@@ -1,0 +1,101 @@
+package kubectl
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+)
+
+// podKind names a Pod among the kinds that wait and explain take besides workloads.
+const podKind = "Pod"
+
+// scannedKind returns the kind that begins an argument if it is that of a source or a Pod. It is empty for any other.
+func scannedKind(argument string) string {
+	word, _, _ := strings.Cut(strings.ToLower(argument), "/")
+	switch word, _, _ = strings.Cut(word, "."); word {
+	case "pod", "pods", "po":
+		return podKind
+	case "secretproviderclass", "secretproviderclasses", "spc":
+		return string(v1alpha1.SecretProviderClass)
+	default:
+		return string(deps.KindNamed(word))
+	}
+}
+
+// asksForScan reports whether the arguments name a source or a Pod. In KIND NAME, a name may look like a kind.
+func asksForScan(arguments []string) bool {
+	if len(arguments) > 0 && !strings.Contains(arguments[0], "/") {
+		arguments = arguments[:1]
+	}
+	return slices.ContainsFunc(arguments, func(argument string) bool { return scannedKind(argument) != "" })
+}
+
+// parseQuery reads KIND/NAME or KIND NAME of one source or Pod.
+func parseQuery(command string, arguments []string) (query scan.Query, err error) {
+	kind := scannedKind(arguments[0])
+	_, name, _ := strings.Cut(strings.Join(arguments, "/"), "/")
+	entry := strings.ToLower(kind)
+	switch apart := !strings.Contains(arguments[0], "/"); {
+	case len(arguments) > 2, len(arguments) == 2 && !apart:
+		return query, fmt.Errorf("a Secret, ConfigMap or Pod has to be the only argument: run %s once for each", command)
+	case kind == string(v1alpha1.SecretProviderClass):
+		return query, fmt.Errorf("KICK checks CSI volumes by workload: run kubectl kick %s KIND/NAME for those that mount this class", command)
+	case name == "":
+		return query, fmt.Errorf("%q lacks the name: write %s/NAME", arguments[0], entry)
+	case len(validation.IsDNS1123Subdomain(name)) > 0:
+		return query, fmt.Errorf("%s is no valid name: write %s/NAME with the exact name, and -n for the namespace", deps.Quoted(name), entry)
+	case kind == podKind:
+		return scan.Query{Pod: name}, nil
+	default:
+		return scan.Query{Source: deps.Source{Kind: v1alpha1.SourceKind(kind), Name: name}}, nil
+	}
+}
+
+// checkExists fails for a name that is probably misspelt.
+func checkExists(query scan.Query, report *scan.Report) error {
+	switch {
+	case query.Pod != "" && report.Pods == 0:
+		return fmt.Errorf("pod/%s is not in %s, or has finished", query.Pod, report.Where())
+	case query.Pod != "", len(report.Unseen) > 0, slices.ContainsFunc(report.Sources, func(s scan.Source) bool { return !s.Missing }):
+		return nil
+	}
+	var owners []string
+	for _, source := range report.Sources {
+		for _, consumer := range source.Consumers {
+			owners = append(owners, consumer.Owner)
+		}
+	}
+	if len(owners) > 0 {
+		return fmt.Errorf("%s was not found in %s, but the Pods of %s refer to it", query.Source.Entry(), report.Where(), words.Some(owners))
+	}
+	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.Entry(), report.Where())
+}
+
+// explainScanned explains a source or a Pod. A deleted source is worth an explanation while Pods refer to it.
+func explainScanned(ctx context.Context, p *plugin, arguments []string, as string) error {
+	query, err := parseQuery("explain", arguments)
+	if err != nil {
+		return err
+	}
+	s, err := p.connect(ctx)
+	if err != nil {
+		return err
+	}
+	query.Namespace = s.Namespace
+	report, err := scan.Run(ctx, s.Cluster, query)
+	if err != nil {
+		return err
+	}
+	if err := checkExists(query, report); err != nil && len(report.Sources) == 0 {
+		return err
+	}
+	return write(s.Out, as, report, report.WriteDetails)
+}

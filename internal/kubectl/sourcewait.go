@@ -1,0 +1,162 @@
+package kubectl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/text"
+)
+
+// source reads the arguments of a wait for a Secret or ConfigMap.
+func (o waitOptions) source(arguments []string) (scan.Query, error) {
+	query, err := parseQuery("wait", arguments)
+	switch {
+	case query.Pod != "":
+		return query, errors.New("a Pod never gets a new environment: wait for its workload or its source, or use kubectl kick explain pod/NAME")
+	case err == nil && o.selector != "":
+		return query, errors.New("a wait for a source covers every Pod: leave out -l")
+	default:
+		return query, err
+	}
+}
+
+// waitForSource scans until no Pod has an old value of a source, or of its copies in all namespaces.
+func waitForSource(ctx context.Context, s *session, options waitOptions, arguments []string) error {
+	query, err := options.source(arguments)
+	if err != nil {
+		return err
+	}
+	query.Namespace, query.WrittenBy = string(s.In(options.everywhere)), s.Now()
+	since, err := options.changedSince.before(query.WrittenBy)
+	if err != nil {
+		return err
+	}
+	name := query.Source.Entry()
+	var shown []string
+	for ctx.Err() == nil {
+		began := time.Now()
+		report, err := scan.Run(ctx, s.Cluster, query)
+		switch {
+		case ctx.Err() != nil:
+			continue
+		case err != nil:
+			return err
+		case len(report.Unseen) > 0:
+			return listError("cannot check which Pods have an old value of "+name+" in "+report.Where(), report.Unseen)
+		}
+		progress := progressOf(report, since)
+		if missing := checkExists(query, report); missing != nil && shown == nil {
+			return missing
+		} else if missing != nil { // It may be on its way back, as with kubectl replace --force.
+			progress.pending = append(progress.pending, missing.Error())
+		}
+		if len(progress.pending) == 0 || len(progress.undated) > 0 {
+			return progress.conclude(s, name, report, options.strict)
+		}
+		lines := append([]string{progress.counts(name)}, scan.Limited(progress.pending)...)
+		for _, line := range lines {
+			if !slices.Contains(shown, line) {
+				s.say("%s", line)
+			}
+		}
+		shown = lines
+		select {
+		case <-ctx.Done():
+		case <-time.After(max(pollInterval, 3*time.Since(began))): // A large cluster gets time to rest.
+		}
+	}
+	return listError(whyStopped(ctx)+" waiting for "+name, shown)
+}
+
+// sourceProgress sorts the results of one scan.
+type sourceProgress struct {
+	pods, affected int
+	// pending says what the wait is for, with what needs a person first. undated names the copies that no wait can verify.
+	pending, undated []string
+	// assumed says what KICK treats as up to date without a proof.
+	assumed []string
+}
+
+func progressOf(report *scan.Report, since time.Time) (p sourceProgress) {
+	var automatic, unchanged []string
+	for _, source := range report.Sources {
+		in := " in namespace " + source.Namespace
+		switch at := source.Time(); {
+		case source.Missing, len(source.Consumers) == 0 && since.IsZero():
+		case at.IsZero():
+			p.undated = append(p.undated, source.Entry()+in+" has no timestamp in managedFields, and KICK has not seen it change")
+		case at.Before(since.Truncate(time.Second)):
+			unchanged = append(unchanged, source.Namespace)
+		}
+		for _, consumer := range source.Consumers {
+			p.pods, p.affected = p.pods+len(consumer.Pods), p.affected+len(consumer.Affected())
+			line := consumer.Sentence()
+			if report.Namespace == "" {
+				line = source.Namespace + ": " + line
+			}
+			switch {
+			case consumer.State == scan.UpToDate:
+			case consumer.State == scan.Assumed:
+				p.assumed = append(p.assumed, line)
+			case consumer.Restart.Automatic:
+				automatic = append(automatic, line)
+			default:
+				p.pending = append(p.pending, line)
+			}
+		}
+	}
+	if slices.Sort(unchanged); len(unchanged) > 0 {
+		p.pending = slices.Insert(p.pending, 0, fmt.Sprintf("not changed since %s in %s: %s",
+			utc(since), words.Count(len(unchanged), "namespace", "namespaces"), words.First(20, unchanged, 0)))
+	}
+	p.pending, p.assumed = append(p.pending, automatic...), append(p.assumed, report.Warnings...)
+	return p
+}
+
+func (p sourceProgress) counts(name string) string {
+	return fmt.Sprintf("%s: %d of %s may have an old value", name, p.affected, words.Count(p.pods, "Pod", "Pods"))
+}
+
+// conclude ends the wait, and says what the result rests on.
+func (p sourceProgress) conclude(s *session, name string, report *scan.Report, strict bool) error {
+	switch {
+	case len(p.undated) > 0:
+		return listError("cannot check which Pods have an old value of "+name, p.undated)
+	case strict && len(p.assumed) > 0:
+		return listError("some Pods may have an old value of "+name, p.assumed)
+	}
+	var copies []string
+	for _, source := range report.Sources {
+		copies = append(copies, fmt.Sprintf("%s in namespace %s: %s", name, source.Namespace, source.Age(report.Now)))
+	}
+	for _, line := range slices.Concat(scan.Limited(copies), report.Legend(), report.Notes, []string{scan.BlindSpots}, scan.Limited(p.assumed)) {
+		s.say("%s", line)
+	}
+	switch {
+	case p.pods == 0:
+		s.say("%s: nothing to wait for: no running Pod in %s refers to it", name, report.Where())
+	case len(p.assumed) > 0:
+		s.say("%s: nothing is left to wait for, but not every Pod is verified; --strict fails in this case", name)
+	default:
+		s.say("%s: no Pod in %s has an old value (%s checked)", name, report.Where(), words.Count(p.pods, "Pod", "Pods"))
+	}
+	return nil
+}
+
+// listError returns an error with a line for each item.
+func listError(heading string, items []string) error {
+	lines := []string{heading}
+	for _, item := range items[:min(len(items), mostFailures)] {
+		lines = append(lines, "  "+text.Flat(item))
+	}
+	if more := len(items) - mostFailures; more > 0 {
+		lines = append(lines, fmt.Sprintf("  and %d more", more))
+	}
+	return errors.New(strings.Join(lines, "\n"))
+}

@@ -1,0 +1,280 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path"
+	"strings"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/test/testbed"
+)
+
+// refuses runs the plugin, expects a failure and returns all its output.
+func refuses(ctx context.Context, arguments ...string) string {
+	GinkgoHelper()
+	out, complaints, err := kick(ctx, arguments...)
+	Expect(err).To(HaveOccurred(), out)
+	return out + complaints
+}
+
+// scanned runs scan or explain, and returns the state of each consumer by "source owner".
+func scanned(ctx context.Context, arguments ...string) map[string]scan.State {
+	GinkgoHelper()
+	var report scan.Report
+	Expect(json.Unmarshal([]byte(shows(ctx, append(arguments, "-o", "json")...)), &report)).To(Succeed())
+	states := map[string]scan.State{}
+	for _, source := range report.Sources {
+		for _, consumer := range source.Consumers {
+			states[source.Entry()+" "+consumer.Owner] = consumer.State
+		}
+	}
+	return states
+}
+
+func job(namespace, name string, uses ...use) *batchv1.Job {
+	pod := template(name, uses)
+	pod.Spec.RestartPolicy = corev1.RestartPolicyNever
+	return &batchv1.Job{ObjectMeta: metadata(namespace, name), Spec: batchv1.JobSpec{Template: pod}}
+}
+
+func barePod(namespace, name string, uses ...use) *corev1.Pod {
+	return &corev1.Pod{ObjectMeta: metadata(namespace, name), Spec: template(name, uses).Spec}
+}
+
+// podsStarted waits until a namespace has so many Pods, which have all started. What follows has a later timestamp.
+func podsStarted(ctx context.Context, namespace string, count int) {
+	GinkgoHelper()
+	Eventually(func(g Gomega) {
+		var pods corev1.PodList
+		g.Expect(k8s.List(ctx, &pods, client.InNamespace(namespace))).To(Succeed())
+		g.Expect(pods.Items).To(And(HaveLen(count), HaveEach(HaveField("Status.Phase", Not(Equal(corev1.PodPending))))))
+	}).WithContext(ctx).Should(Succeed())
+	nextSecond()
+}
+
+// labelAsAnother labels a source under a field manager that owns no content.
+func labelAsAnother(ctx context.Context, source client.Object) {
+	GinkgoHelper()
+	patch := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"labels":{"team":"shop"}}}`))
+	Expect(k8s.Patch(ctx, source, patch, client.FieldOwner("labeller"))).To(Succeed())
+}
+
+var _ = Describe("kubectl kick scan", func() {
+	It("works on a cluster that has never seen KICK, and only reads metadata of sources", func(ctx SpecContext) {
+		binaries, err := testbed.Build(ctx, testbed.BuildOptions{Out: GinkgoWriter})
+		Expect(err).NotTo(HaveOccurred())
+		sharedBed, sharedClient := bed, k8s
+		plain, err := testbed.Start(ctx, testbed.Options{Dir: GinkgoT().TempDir(), Binaries: binaries, Out: GinkgoWriter})
+		Expect(err).NotTo(HaveOccurred())
+		DeferCleanup(func(ctx SpecContext) {
+			bed, k8s = sharedBed, sharedClient
+			Expect(plain.Stop(ctx)).To(Succeed())
+		})
+		bed, k8s = plain, clientOf(plain.RESTConfig())
+		namespace := newNamespace(ctx)
+		db, settings := secret(namespace, "db", "1"), secret(namespace, "settings", "1")
+		db.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: secretValue}
+		create(ctx, db, settings, deployment(namespace, "web", envFromSecret("db"), envFromSecret("settings")))
+		podsStarted(ctx, namespace, 1)
+		labelAsAnother(ctx, settings)
+		Expect(shows(ctx, "scan", "-n", namespace, "--exit-code")).To(ContainSubstring("is up to date"))
+
+		rewrite(ctx, db, secretValue)
+		mark := bed.Audit().Mark()
+		out := shows(ctx, "scan", "-A")
+		GinkgoWriter.Println(out)
+		Expect(out).To(And(MatchRegexp(namespace+` +secret/db +written \S+ ago +deployment/web +1/1 +old +nothing`),
+			Not(ContainSubstring("settings")), HaveSuffix("Next: kubectl rollout restart deployment/web -n "+namespace+"\n")))
+		Expect(refuses(ctx, "scan", "-A", "--exit-code", "-o", "json")).To(And(ContainSubstring(`"old"`), Not(ContainSubstring(secretValue))))
+		Expect(bed.Audit().Events(testbed.AuditFilter{From: mark, Match: func(e testbed.AuditEvent) bool {
+			return strings.HasPrefix(e.UserAgent, "kubectl-kick")
+		}})).To(And(ContainElement(HaveField("Resource", "secrets")), HaveEach(HaveField("Verb", BeElementOf("get", "list")))))
+		for _, command := range []string{"scan -A", "explain secret/db -n " + namespace} {
+			Expect(formatsOfSources(ctx, strings.Fields(command))).To(HaveEach(ContainSubstring("as=PartialObjectMetadata")))
+		}
+
+		By("taking a label by the owner of the content for a write")
+		label(ctx, settings, "touched", "yes")
+		Expect(shows(ctx, "scan", "-n", namespace)).To(MatchRegexp(`secret/settings +written`))
+	}, longStory, NodeTimeout(patience*3))
+
+	It("goes by the ledger, which tells a label from a change", func(ctx SpecContext) {
+		namespace, source, w := adoptedWeb(ctx)
+		labelAsAnother(ctx, source)
+		label(ctx, source, "touched", "yes")
+		Expect(shows(ctx, "scan", "-n", namespace)).NotTo(ContainSubstring("deployment/web"))
+		night, _ := nextNight()
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
+		policyHasOpenings(ctx, namespace)
+		rewrite(ctx, source, "2")
+		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
+		Expect(shows(ctx, "scan", "-n", namespace)).To(And(
+			MatchRegexp(`secret/db +changed \S+ ago +deployment/web +1/1 +old +KICK \(OutsideSchedule\)`),
+			ContainSubstring(`"changed" is exact`), ContainSubstring("Next: kubectl kick wait secret/db")))
+	}, NodeTimeout(patience))
+
+	It("names every running Pod with its owner, and tells a viewer what is not seen", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		db, settings, reads := secret(namespace, "db", "1"), configMap(namespace, "settings", "1"), envFromSecret("db")
+		foreign := barePod(namespace, "cache-0", reads, envFromConfigMap("settings"))
+		foreign.OwnerReferences = []metav1.OwnerReference{{APIVersion: "example.com/v1", Kind: "Cache", Name: "hot", UID: "1", Controller: new(true)}}
+		finished := job(namespace, "finished", reads)
+		create(ctx, db, settings, barePod(namespace, "bare", reads), foreign, finished,
+			job(namespace, "running", reads, podLabel(testbed.LabelNeverReady, "true")))
+		Eventually(func() int32 { refresh(ctx, finished); return finished.Status.Succeeded }).WithContext(ctx).Should(BeEquivalentTo(1))
+		podsStarted(ctx, namespace, 4)
+		rewrite(ctx, db, "2")
+		Expect(scanned(ctx, "scan", "-n", namespace)).To(Equal(map[string]scan.State{
+			"secret/db pod/bare": scan.Old, "secret/db job/running": scan.Old, "secret/db cache/hot": scan.Old,
+		}))
+		Expect(scanned(ctx, "scan", "-n", namespace, "-l", "app=bare")).To(HaveLen(1))
+		Expect(scanned(ctx, "explain", "pod/cache-0", "-n", namespace)).To(And(
+			HaveKeyWithValue("secret/db cache/hot", scan.Old), HaveKeyWithValue("configmap/settings cache/hot", scan.UpToDate)))
+		GinkgoWriter.Println(shows(ctx, "scan", "-n", namespace, "-o", "wide"), shows(ctx, "explain", "secret", "db", "-n", namespace))
+
+		viewer := append(member(ctx, namespace, "victor", "view"), "scan", "-n", namespace)
+		out := refuses(ctx, append(viewer, "--exit-code")...)
+		GinkgoWriter.Println(out)
+		Expect(out).To(And(MatchRegexp(`Not seen:\n  - Secrets`), Not(ContainSubstring("up to date"))))
+		rewrite(ctx, settings, "2")
+		Expect(shows(ctx, viewer...)).To(MatchRegexp(`configmap/settings .* cache/hot +1/1 +old`))
+	}, NodeTimeout(patience))
+
+	It("agrees with wait and explain, also after a quick restart and after a revert", func(ctx SpecContext) {
+		namespace, source, w := adoptedWeb(ctx)
+		editor := member(ctx, namespace, "edith", "edit")
+		agreeOnFresh := func(users ...[]string) {
+			GinkgoHelper()
+			waited := shows(ctx, "wait", "secret/db", "--strict", "-n", namespace, "--timeout", patience.String())
+			Expect(waited).To(ContainSubstring("no Pod in namespace " + namespace + " has an old value"))
+			shows(ctx, "wait", "deployment/web", "--strict", "-n", namespace, "--timeout", patience.String())
+			Expect(shows(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Fresh"`))
+			for _, user := range append(users, nil) {
+				Expect(scanned(ctx, append(user, "scan", "-n", namespace)...)).NotTo(HaveKey("secret/db deployment/web"), "as %v", user)
+			}
+		}
+		nextSecond() // The restart then probably falls into the second of the change.
+		rewrite(ctx, source, "2")
+		agreeOnFresh(editor)
+
+		night, _ := nextNight()
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
+		policyHasOpenings(ctx, namespace)
+		nextSecond()
+		rewrite(ctx, source, "3")
+		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
+		Expect(scanned(ctx, "scan", "-n", namespace)).To(HaveKeyWithValue("secret/db deployment/web", scan.Old))
+		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Stale"`))
+		Expect(refuses(ctx, "wait", "secret/db", "-n", namespace, "--timeout", "3s")).To(ContainSubstring("timed out"))
+
+		nextSecond()
+		rewrite(ctx, source, "2")
+		agreeOnFresh()
+		restarted(ctx, 1, w)
+	}, NodeTimeout(patience*2))
+})
+
+// policyHasOpenings waits until KICK knows the schedule. The watches of policies and of sources are not in step.
+func policyHasOpenings(ctx context.Context, namespace string) {
+	GinkgoHelper()
+	Eventually(func() []v1alpha1.Opening {
+		policy := everything(namespace)
+		refresh(ctx, policy)
+		return policy.Status.NextOpenings
+	}).WithContext(ctx).ShouldNot(BeEmpty())
+}
+
+// formatsOfSources runs the plugin through a proxy, and returns the preferred format of each request for sources. The audit log has none.
+func formatsOfSources(ctx context.Context, arguments []string) (formats []string) {
+	GinkgoHelper()
+	server, err := url.Parse(bed.RESTConfig().Host)
+	Expect(err).NotTo(HaveOccurred())
+	forward := httputil.NewSingleHostReverseProxy(server)
+	forward.Transport, err = rest.TransportFor(bed.RESTConfig())
+	Expect(err).NotTo(HaveOccurred())
+	asked := make(chan string, 100)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.URL.Path, "/secrets") || path.Base(r.URL.Path) == "configmaps" {
+			preferred, _, _ := strings.Cut(r.Header.Get("Accept"), ",")
+			asked <- preferred
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	defer proxy.Close()
+	shows(ctx, append(arguments, "--kubeconfig", os.DevNull, "--server", proxy.URL)...)
+	for len(asked) > 0 {
+		formats = append(formats, <-asked)
+	}
+	return formats
+}
+
+var _ = Describe("kubectl kick wait for a source", func() {
+	It("names the Pods that nothing will restart, and succeeds once they are gone", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		db, reads := secret(namespace, "db", "1"), envFromSecret("db")
+		web, legacy := deployment(namespace, "web", reads), deployment(namespace, "legacy", secretVolume("db"))
+		export := job(namespace, "export", reads, podLabel(testbed.LabelNeverReady, "true"))
+		policy := everything(namespace)
+		policy.Spec.Discovery.WorkloadSelector = *selecting("web")
+		create(ctx, db, web, legacy, export)
+		podsStarted(ctx, namespace, 3)
+		create(ctx, policy)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, web)
+		rewrite(ctx, db, "2")
+		shows(ctx, "wait", "deployment/web", "-n", namespace, "--strict", "--timeout", patience.String())
+
+		wait := []string{"wait", "secret/db", "-n", namespace, "--timeout"}
+		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(And(
+			ContainSubstring("2 of 3 Pods"), MatchRegexp(`job/export: old.*nothing will restart it`),
+			MatchRegexp(`deployment/legacy: perhaps old.*nothing will restart it.*kubectl rollout restart deployment/legacy`)))
+		Expect(refuses(ctx, append(append(wait, patience.String()), member(ctx, namespace, "ci", "kick-restart")...)...)).To(And(
+			ContainSubstring("cannot check"), ContainSubstring("Secrets: you may not")))
+
+		Expect(k8s.Delete(ctx, export, client.PropagationPolicy(metav1.DeletePropagationBackground))).To(Succeed())
+		deletePods(ctx, legacy)
+		out := shows(ctx, append(wait, patience.String(), "--strict")...)
+		GinkgoWriter.Println(out)
+		Expect(out).To(And(ContainSubstring("has an old value ("), ContainSubstring("Not checked"), Not(ContainSubstring("safe"))))
+	}, NodeTimeout(patience*2))
+
+	It("waits for every copy, and tells a mistake from a success", func(ctx SpecContext) {
+		first, second, third := newNamespace(ctx), newNamespace(ctx), newNamespace(ctx)
+		name := "copy-of-" + first
+		copies := []client.Object{secret(first, name, "1"), secret(second, name, "1"), secret(third, name, "1")}
+		create(ctx, copies...)
+		nextSecond()
+		wait := []string{"wait", "secret/" + name, "-A", "--changed-since", time.Now().Format(time.RFC3339), "--timeout"}
+		rewrite(ctx, copies[0], "2")
+		rewrite(ctx, copies[1], "2")
+		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(ContainSubstring("in 1 namespace: " + third))
+		rewrite(ctx, copies[2], "2")
+		Expect(shows(ctx, append(wait, patience.String())...)).To(And(
+			ContainSubstring("no running Pod in all namespaces refers to it"), Not(ContainSubstring("has an old value"))))
+
+		Expect(refuses(ctx, "wait", "secret/"+name+"x", "-A")).To(ContainSubstring("was not found"))
+		Expect(refuses(ctx, "explain", "configmap/"+name, "-n", first)).To(ContainSubstring("was not found"))
+		editor := member(ctx, first, "edith", "edit")
+		shows(ctx, append(editor, "wait", "secret/"+name, "-n", first)...)
+		Expect(refuses(ctx, append(editor, "wait", "secret/"+name, "-n", second)...)).To(ContainSubstring("forbidden"))
+		Expect(refuses(ctx, append(editor, "wait", "secret/"+name, "-A")...)).To(ContainSubstring("forbidden"))
+	}, NodeTimeout(patience))
+})
