@@ -172,6 +172,11 @@ const (
 	// Ends: When the obstacle is gone. Without progress for `restart.rolloutDeadline`, the request fails.
 	// Do: Do what the message says, such as deleting the Pod that it names.
 	ReasonRolloutBlocked = "RolloutBlocked"
+	// ReasonOwnPodsStale (WaitingForRollout): the Deployment is [behind a workloadRef](rollouts.md#templates-that-run-elsewhere), and has
+	// stale Pods of its own. KICK does not restart the Deployment, because that would start a release of the Rollout.
+	// Ends: When those Pods are replaced or removed.
+	// Do: Delete the Pods, or scale the Deployment to zero if the Rollout can serve alone.
+	ReasonOwnPodsStale = "OwnPodsStale"
 	// ReasonPaused (WaitingForRollout): the Deployment is paused, so KICK does not stamp it.
 	// Ends: When somebody resumes the Deployment.
 	// Do: Run `kubectl rollout resume`.

@@ -244,7 +244,8 @@ func progress(r *v1alpha1.KickRequest) string {
 
 // outcome reports whether the manual restart has ended, and why it failed if it did.
 func outcome(r *v1alpha1.KickRequest, generation int64, manual *v1alpha1.ManualRestart) (over bool, failure error) {
-	if !concerns(r, generation) || !r.Status.Phase.Terminal() || !covered(r, manual) {
+	settled := r.Status.Phase.Terminal() || unjudged(r)
+	if !concerns(r, generation) || !settled || !covered(r, manual) {
 		return false, nil
 	}
 	if r.Status.Phase == v1alpha1.PhaseFailed {
@@ -261,7 +262,7 @@ func covered(r *v1alpha1.KickRequest, manual *v1alpha1.ManualRestart) bool {
 	return unjudged(r) || stored.CoveringWish(&r.Status, manual) != nil
 }
 
-// unjudged reports whether a request has ended because KICK does not restart its workload.
+// unjudged reports whether a request says that KICK does not restart its workload.
 func unjudged(r *v1alpha1.KickRequest) bool {
 	return r.Status.Ready().Reason == v1alpha1.ReasonNotManaged || stored.TemplateOnly(&r.Status)
 }

@@ -125,7 +125,7 @@ func (w *waiter) concludeSince(input explain.Input) (checkResult, error) {
 	}
 	since := w.checkSince(&input.Facts)
 	result, err := w.conclude(input)
-	if result.proof = since.proof; since.pending == "" {
+	if result.proof = strings.Join(since.proofs, "; "); since.pending == "" {
 		return result, err
 	}
 	w.awaited = nil

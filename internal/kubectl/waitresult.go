@@ -49,7 +49,7 @@ func (r checkResult) tell(s *session, name string, began time.Time, strict bool)
 	}
 	claim := "the Pods carry every change made before " + utc(began)
 	if r.mountsCSI {
-		claim = "the Pods have what the CSI driver last fetched, and their Secrets and ConfigMaps as of " + utc(began)
+		claim = "the Pods have what the driver last fetched for their CSI volumes, and their Secrets and ConfigMaps as of " + utc(began)
 	}
 	switch {
 	case len(r.unfollowed) > 0:

@@ -2,6 +2,7 @@ package kubectl
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/internal/core/assess"
@@ -13,45 +14,47 @@ import (
 type sinceResult struct {
 	// changed is true if the workload shows a change since the time.
 	changed bool
-	// pending says what has yet to happen, empty for nothing. proof then says what has happened.
-	pending, proof string
+	// pending says what has yet to happen, empty for nothing. proofs then say what has happened.
+	pending string
+	proofs  []string
 }
 
 // checkSince looks for a change since the time of --changed-since.
-//
-// The cluster does not show when an external store changed, but a Pod mounts what the store holds. The user's time may be earlier than
-// the change, so it only counts once a change or a restart has followed it. Until then Pods have to be younger than the call.
 func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 	if w.since.IsZero() {
 		return result
 	}
-	var changed []deps.Source
-	for _, source := range w.awaited.Changes.Newest() {
-		if !w.awaited.Changes[source].Before(w.since) {
-			changed = append(changed, source)
-		}
+	changed := slices.DeleteFunc(w.awaited.Changes.Newest(), func(s deps.Source) bool { return w.awaited.Changes[s].Before(w.since) })
+	if len(changed) > 0 {
+		result = sinceResult{changed: true, proofs: []string{fmt.Sprintf("changed since %s: %s", utc(w.since), someSources(changed))}}
 	}
-	if result.changed = len(changed) > 0; result.changed {
-		result.proof = fmt.Sprintf("changed since %s: %s", utc(w.since), someSources(changed))
-	} else if len(gathered.Mounts) == 0 {
+	switch {
+	case len(gathered.Mounts) > 0:
+		return w.checkMounts(gathered, result)
+	case !result.changed:
 		result.pending = "no source that KICK follows has changed since " + utc(w.since)
 	}
-	if len(gathered.Mounts) == 0 {
-		return result
-	}
+	return result
+}
+
+// checkMounts adds the proof for the Secrets Store CSI driver. The cluster does not show when a store changed, but a new Pod mounts what
+// the store holds. The user's time may be earlier than the change, so it only counts once a change or a restart has followed it. Until
+// then the Pods have to be younger than the call.
+func (w *waiter) checkMounts(gathered *assess.Facts, result sinceResult) sinceResult {
 	bound := w.began
 	if result.changed = result.changed || !stored.TimeOf(gathered.Stamp).Before(w.since); result.changed {
 		bound = w.since.Truncate(time.Second)
 	}
+	remedy := fmt.Sprintf("kubectl kick restart %s -n %s", shown(w.key), w.key.Namespace)
+	if len(gathered.Referenced.Pods) > 0 {
+		remedy += ", and delete the Pods of deployment/" + gathered.Referenced.Name
+	}
 	for _, mount := range gathered.Mounts {
 		if !mount.MountedSince.IsZero() && mount.MountedSince.Before(bound) {
-			result.pending = fmt.Sprintf("not every Pod has new files of %s since %s; if the CSI driver's rotation is off or its provider "+
-				"fails, only new Pods get them: kubectl kick restart %s -n %s", mount.Class.Source, utc(w.since), shown(w.key), w.key.Namespace)
+			result.pending = fmt.Sprintf("nothing shows that every Pod has new files of %s since %s; if the CSI driver's rotation is off, "+
+				"only new Pods get them: %s", mount.Class.Source, utc(w.since), remedy)
 		}
 	}
-	if result.proof != "" {
-		result.proof += "; "
-	}
-	result.proof += "every Pod has mounted its CSI volumes since " + utc(bound) + ", so it has the changes of the store up to that time"
+	result.proofs = append(result.proofs, "every Pod mounted its CSI volumes after "+utc(bound)+", and has the store's changes up to then")
 	return result
 }

@@ -83,7 +83,7 @@ func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickReq
 	case phase == v1alpha1.PhaseNoLongerRequired:
 		e.emit(request, workload, stalled, EventKickNotNeeded, reason, message)
 	case reason == v1alpha1.ReasonRestartLoop, reason == v1alpha1.ReasonPodsDisagree,
-		reason == v1alpha1.ReasonReleaseFailed, reason == v1alpha1.ReasonRolloutBlocked:
+		reason == v1alpha1.ReasonReleaseFailed, reason == v1alpha1.ReasonRolloutBlocked, reason == v1alpha1.ReasonOwnPodsStale:
 		e.emit(workload, request, stalled, EventKickBlocked, reason, message)
 	case reason == v1alpha1.ReasonPodsCrashing:
 		e.emit(workload, request, stalled, EventPodsCrashing, message)

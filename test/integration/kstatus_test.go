@@ -50,6 +50,7 @@ var requestStates = map[state]status.Status{
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPodsDisagree}:         status.FailedStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonDowntime}:             status.FailedStatus,
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked}:      status.FailedStatus,
+	{v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonOwnPodsStale}:      status.FailedStatus,
 	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly}:       status.CurrentStatus,
 
 	{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonMissingSource}:   status.FailedStatus,

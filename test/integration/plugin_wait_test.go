@@ -59,6 +59,45 @@ var _ = Describe("kubectl kick wait", func() {
 		restarted(ctx, 4, w)
 	}, NodeTimeout(patience*4))
 
+	It("takes several workloads, a selector and the time of a change", func(ctx SpecContext) {
+		namespace, source, web := adoptedWeb(ctx)
+		other, _, api := adoptedWeb(ctx)
+		label(ctx, web, "team", namespace)
+		label(ctx, api, "team", namespace)
+		since := thisSecond()
+		rewrite(ctx, source, "2")
+		out, complaints, err := kick(ctx, "wait", "deploy/gone", "deploy/web", "deploy/lost", "-n", namespace, "--changed-since", since)
+		Expect(err).To(HaveOccurred())
+		Expect(out).To(MatchRegexp("deployment/web: changed since .*: Secret/db"))
+		Expect(complaints).To(And(ContainSubstring("deployment/gone"), ContainSubstring("deployment/lost")))
+		live(ctx, web)
+
+		By("naming the copy that has not changed")
+		_, complaints, err = kick(ctx, "wait", "-A", "-l", "team="+namespace, "--changed-since", since, "--timeout=5s")
+		Expect(err).To(HaveOccurred())
+		Expect(complaints).To(And(MatchRegexp(other+".*no source that KICK follows has changed"), Not(ContainSubstring(namespace+";"))))
+		Expect(shows(ctx, "wait", "-A", "-l", "team="+namespace)).To(And(ContainSubstring(namespace), ContainSubstring(other)))
+	}, NodeTimeout(patience*3))
+
+	It("does not succeed while a required source is missing, and the request stays open", func(ctx SpecContext) {
+		namespace, source, web := adoptedWeb(ctx)
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = true })
+		idle := deployment(namespace, "idle", envFromSecret("absent"))
+		idle.Spec.Replicas = new(int32(0))
+		create(ctx, idle)
+		for _, user := range [][]string{nil, member(ctx, namespace, "pipeline", "kick-restart")} {
+			Expect(complains(ctx, idle, append(user, "--timeout=3s")...)).To(ContainSubstring("cannot start without the Secret absent"))
+		}
+		rewrite(ctx, source, "2")
+		blocked(ctx, v1alpha1.ReasonPolicySuspended, web)
+		remove(ctx, source)
+		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Suspend = false })
+		blocked(ctx, v1alpha1.ReasonMissingSource, web)
+		create(ctx, secret(namespace, "db", "3"))
+		waited(ctx, web)
+		restarted(ctx, 1, web)
+	}, NodeTimeout(patience*3))
+
 	It("fails where the change does not become live, and says why", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, w := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))

@@ -8,6 +8,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -155,6 +156,32 @@ func itSparesTheDeploymentOfARollout() {
 		Expect(argo.Spec(r.Rollout)).NotTo(HaveKey("template"))
 	}, NodeTimeout(patience*3))
 
+	It("with a workloadRef needs attention while its Deployment has stale Pods", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source, d := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		create(ctx, source, d)
+		rolledOut(ctx, d)
+		r := playRollout(ctx, argo.Referring(d, 2), d)
+		create(ctx, forRollouts(namespace))
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, r.Rollout, d)
+		strict := []string{"wait", "rollout/web", "-n", namespace, "--strict"}
+		shows(ctx, strict...)
+		nextSecond()
+		rewrite(ctx, source, "2")
+		r.restartsOnce(ctx)
+		remedy := ContainSubstring("kubectl scale deployment/web -n " + namespace + " --replicas=0")
+		says(ctx, d, v1alpha1.PhaseWaitingForRollout, "stale Pods of its own")
+		Expect(complains(ctx, r.Rollout, "--strict")).To(remedy)
+		Expect(complains(ctx, d)).To(remedy)
+		Expect(explanationOf(ctx, r.Rollout)).To(remedy)
+		Expect(explanationOf(ctx, d)).To(And(remedy, ContainSubstring("Verdict: Stale")))
+		Expect(shows(ctx, "status", "-n", namespace)).To(ContainSubstring(v1alpha1.ReasonOwnPodsStale))
+
+		change(ctx, d, func(d *appsv1.Deployment) { d.Spec.Replicas = new(int32(0)) })
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, d)
+		Eventually(func() error { _, _, err := kick(ctx, strict...); return err }).WithContext(ctx).Should(Succeed())
+	}, NodeTimeout(patience*3))
+
 	It("is left alone by a policy that names no kinds, and so is the Deployment of its workloadRef", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source := secret(namespace, "db", "1")
@@ -172,8 +199,7 @@ func itSparesTheDeploymentOfARollout() {
 		}
 		Eventually(pointsToTheRollout).WithContext(ctx).Should(Succeed())
 		rewrite(ctx, source, "2")
-		barrier(ctx, namespace)
-		Eventually(pointsToTheRollout).WithContext(ctx).Should(Succeed())
+		says(ctx, d, v1alpha1.PhaseWaitingForRollout, "Rollout web")
 		Expect(complains(ctx, d, "--timeout", patience.String())).To(MatchRegexp(`(?i)rollout.web`))
 		Expect(referring.written()).To(BeEmpty())
 		_, err := requestOf(ctx, plain.Rollout)

@@ -27,6 +27,12 @@ func (s *story) templateOnly() {
 	s.Expect(s.reaches("deployment/base", v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly)).To(MatchRegexp(`(?i)rollout.web`))
 }
 
+// ownPodsStale waits until the request of the Deployment base names the fix for its own Pods.
+func (s *story) ownPodsStale() {
+	s.t.Helper()
+	s.Expect(s.reaches("deployment/base", v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonOwnPodsStale)).To(ContainSubstring("--replicas=0"))
+}
+
 func TestArgoRestartsByWorkloadRefAndWritesNoTemplate(t *testing.T) {
 	s := begin(t)
 	d := held(s.deployment("base", "db"))
@@ -57,7 +63,7 @@ func TestArgoLeavesTheRunningDeploymentOfAWorkloadRefAlone(t *testing.T) {
 	before := s.release(r)
 	s.rewrite("db")
 	s.restartsOnce(r, old)
-	s.templateOnly()
+	s.ownPodsStale()
 	s.Expect(s.release(r)).To(Equal(before))
 	s.Expect(argo.Names(s.pods(d))).To(Equal(argo.Names(own)))
 }
@@ -78,7 +84,11 @@ func (s *story) claimsNothing(replicas int32) {
 	before := s.release(r)
 	s.rewrite("db")
 	s.untouched(r, old)
-	s.templateOnly()
+	if replicas > 0 {
+		s.ownPodsStale()
+	} else {
+		s.templateOnly()
+	}
 	s.Expect(s.waitFails("deployment/base")).To(MatchRegexp(`(?i)rollout.web`))
 	s.Expect(s.kick("explain", "deployment/base")).To(MatchRegexp(`(?i)rollout.web`))
 	s.Expect(s.release(r)).To(Equal(before))

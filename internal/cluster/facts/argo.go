@@ -10,7 +10,10 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/csi"
 	"github.com/kick-dev/kick/internal/core/disruption"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
 )
 
 // AskTemplateUser looks for a workload that runs the template of a managed one.
@@ -43,5 +46,30 @@ func (g *Gathering) readEviction(ctx context.Context) error {
 	}
 	slices.SortFunc(evicted.Eviction.Budgets, func(a, b disruption.Budget) int { return strings.Compare(a.Name, b.Name) })
 	g.Facts.Rollout, g.Facts.Revision, g.Facts.Eviction = evicted.State, evicted.Revision, &evicted.Eviction
+	return nil
+}
+
+// readReferenced lists the own Pods of the Deployment behind the workloadRef of an Argo Rollout. A rotation of a class counts for them
+// by their age.
+func (g *Gathering) readReferenced(ctx context.Context) error {
+	g.Facts.Referenced = assess.Referenced{}
+	key, refers := g.Workload.Lender()
+	if !refers || !g.Facts.Rollout.Evicts {
+		return nil
+	}
+	deployment, err := g.Scopes.Workloads.Cached(ctx, key)
+	if deployment == nil {
+		return err
+	}
+	inspection := g.Scopes.Workloads.Inspect(deployment)
+	if err := inspection.ListPods(ctx); err != nil {
+		return err
+	}
+	pods := freshness.Declaring(freshness.PodsOf(inspection.Listed), g.Facts.References)
+	for i, found := range g.Facts.Mounts {
+		own := csi.Judge(found.Class, csi.Workload{Pods: inspection.Listed}, g.mounted.report)
+		pods, g.Facts.Mounts[i].MountedSince = found.Mark(pods, inspection.Listed), instant.Earliest(found.MountedSince, own.MountedSince)
+	}
+	g.Facts.Referenced = assess.Referenced{Name: key.Name, Pods: pods}
 	return nil
 }

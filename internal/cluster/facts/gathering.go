@@ -81,7 +81,8 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 	if g.Facts.Scope, err = g.Scopes.Of(ctx, g.Workload); err != nil {
 		return err
 	}
-	g.Facts.Namespace, g.Facts.Stamp, g.Facts.Owner = g.Workload.Key.Namespace, g.Workload.Stamp(), g.Workload.Owner()
+	g.Facts.Namespace, g.Facts.Name = g.Workload.Key.Namespace, g.Workload.Key.Name
+	g.Facts.Stamp, g.Facts.Owner = g.Workload.Stamp(), g.Workload.Owner()
 	g.Facts.CreatedAt, g.Facts.Rollout = g.Workload.Object().GetCreationTimestamp().Time, g.Workload.Rollout()
 	g.Facts.Labelled = g.Workload.Canary()
 	g.Facts.Preceding, g.Facts.Checked = freshness.Changes{}, freshness.Coverage{Changes: g.Notes.checked}

@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // observeSources takes the records of the sources in the workload's scope.
@@ -33,6 +34,7 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 			return err
 		case metadata == nil && reference.Required:
 			g.Facts.Missing = append(g.Facts.Missing, fmt.Sprintf("the %s %s", key.Kind, key.Name))
+			g.keepCause(key.Source)
 		case metadata != nil && g.Facts.Scope.AdmitsSource(source.Described(reference, metadata)):
 			g.observe(reference, metadata, g.Scopes.Records.Get(key))
 		}
@@ -40,10 +42,22 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 	return nil
 }
 
+// keepCause lets a waiting request keep the change of a source that is missing, or back and unread. Helm, for one, deletes the Secret
+// of a hook and creates it again, and the Pods are stale all the while.
+func (g *Gathering) keepCause(name deps.Source) {
+	if g.Request == nil || !stored.StageOf(g.Request).Waiting() {
+		return
+	}
+	if at, found := stored.Changes(g.Request.Causes)[name]; found {
+		g.Facts.Changes[name] = at
+	}
+}
+
 func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialObjectMetadata, record *observation.Record) {
 	observed, name := &g.Facts.Observed, reference.Source
 	if record == nil {
 		observed.Unobserved = append(observed.Unobserved, fmt.Sprintf("the %s %s", name.Kind, name.Name))
+		g.keepCause(name)
 		return
 	}
 	if g.Notes.awaitsRead(name, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {

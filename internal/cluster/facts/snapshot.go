@@ -53,7 +53,7 @@ func (g *Gathering) ReadSnapshot(ctx context.Context) error {
 		g.Facts.Stragglers = g.Workload.Rollout().Stragglers(g.inspection.Listed, g.Facts.Revision, nil)
 	}
 	g.checkMounts()
-	return nil
+	return g.readReferenced(ctx)
 }
 
 // readRevision finds the current revision. A generation of a workload keeps its revision for good.

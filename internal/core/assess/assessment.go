@@ -28,6 +28,8 @@ const (
 	Unmanaged
 	// TemplateOnly: another workload runs the template, and the request has to end for that reason.
 	TemplateOnly
+	// OwnPodsStale: a Rollout runs the template of the Deployment, whose own Pods lack changes. KICK does not restart them.
+	OwnPodsStale
 	// Sourceless: the workload consumes no source that a policy covers.
 	Sourceless
 	// Unread: KICK has yet to read the sources for the first time.

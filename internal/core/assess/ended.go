@@ -14,8 +14,10 @@ func idle(s *subject) bool {
 	switch {
 	case !s.Stage.Ended():
 		return false
-	case !s.facts.Scope.Managed(), s.TemplateUsedElsewhere:
+	case !s.facts.Scope.Managed():
 		return true
+	case s.TemplateUsedElsewhere:
+		return !keepsOwnPods(s)
 	case len(s.reopening()) > 0, s.Stage == stored.Failed, s.startsAdoption():
 		return false
 	case s.Stamp != NoStamp:

@@ -56,7 +56,7 @@ type Exceptions struct {
 	Overdue []string
 	// Reborn are the sources of which a kubelet may serve the copy of an immutable predecessor.
 	Reborn []deps.Source
-	// Doubts say what could go unnoticed: a rotation by the Secrets Store CSI driver, or a Rollout that runs the template.
+	// Doubts say what could go unnoticed: a rotation by the Secrets Store CSI driver, or the Pods on the other side of a workloadRef.
 	Doubts []string
 	// Unready are the Pods that are not ready, through no fault of the restart. None of them is old.
 	Unready []string
@@ -112,5 +112,13 @@ func (a Assessment) claim() string {
 		overdue = ", except for " + strings.Join(pods, ", ") + ", whose time to shut down is over: its node does not confirm the end, " +
 			"so it may still run with the old content"
 	}
-	return fmt.Sprintf(endings[a.Ending].claim, which) + overdue
+	return fmt.Sprintf(endings[a.Ending].claim, which) + a.asFetched() + overdue
+}
+
+// asFetched limits a claim to what the cluster knows of an external store.
+func (a Assessment) asFetched() string {
+	if len(a.subject.facts.Mounts) == 0 {
+		return ""
+	}
+	return ", as far as the CSI driver has fetched changes"
 }

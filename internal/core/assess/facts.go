@@ -23,7 +23,8 @@ type Facts struct {
 	// Generation of the request's spec.
 	RequestGeneration int64
 
-	Namespace string
+	// Namespace and Name are those of the workload.
+	Namespace, Name string
 	// Scope is what the policies say about the workload.
 	Scope policy.Scope
 	// References are the sources that the Pod template names.
@@ -46,8 +47,9 @@ type Facts struct {
 
 	// TemplateUser is the workload that runs this one's template.
 	TemplateUser TemplateUser
-	// Eviction comes with the Pods of an Argo Rollout, and is nil for other kinds.
-	Eviction *argo.Eviction
+	// Eviction and Referenced come with the Pods of an Argo Rollout, and are zero for other kinds.
+	Eviction   *argo.Eviction
+	Referenced Referenced
 
 	// Stamp is the restartedAt annotation on the Pod template or the restartAt of a Rollout, whoever wrote it.
 	Stamp string

@@ -84,7 +84,7 @@ func withLeftovers(a Assessment, changes freshness.Changes, ending Ending) Asses
 	lines := s.results.Of(changes)
 	a.Ending, a.Except = ending, Exceptions{
 		Reborn: s.facts.Reborn, SilentNodes: s.silentNodes, Unready: s.unready,
-		Doubts:    append(csi.Doubts(s.facts.Mounts), templateDoubts(s)...),
+		Doubts:    slices.Concat(csi.Doubts(s.facts.Mounts), templateDoubts(s), referencedDoubts(s)),
 		Partition: s.Rollout.Partial && len(lines.NotInPods()) > 0,
 	}
 	terminating := lines.Terminating()

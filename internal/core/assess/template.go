@@ -1,12 +1,18 @@
 package assess
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // TemplateUser is a workload that runs the template of another: an Argo Rollout with a workloadRef, or the primary of a Flagger target. A
@@ -17,6 +23,12 @@ type TemplateUser struct {
 	Managed bool
 	// Unseen is true if Rollouts may not be listed, so that there may be such a workload.
 	Unseen bool
+}
+
+// Referenced is the Deployment behind the workloadRef of an Argo Rollout, with its own Pods. The zero value is none.
+type Referenced struct {
+	Name string
+	Pods []freshness.Pod
 }
 
 // usedElsewhere reports whether another workload runs the template. Without the permission to list Rollouts, the request's reason counts.
@@ -38,14 +50,68 @@ func templateOnly(s *subject) Assessment {
 		answered = latest.Time
 	}
 	news := s.status.ObservedGeneration < s.facts.RequestGeneration || s.Changes.Latest().After(answered)
-	switch {
-	case s.status == noRequest, stored.TemplateOnly(s.status) && !news:
+	switch stale := staleOwnPods(s); {
+	case len(stale) > 0 && s.Stage.Ended():
+		return s.reopened(stale.Changes()).is(OwnPodsStale)
+	case len(stale) > 0:
+		return s.is(OwnPodsStale)
+	case s.status == noRequest, s.Stage.Ended() && stored.TemplateOnly(s.status) && !news:
 		return s.is(AtRest)
 	case s.Stage.Ended():
 		return s.reopened(s.Changes).is(TemplateOnly)
 	default:
 		return s.is(TemplateOnly)
 	}
+}
+
+// keepsOwnPods reports whether a Deployment behind a workloadRef has Pods. Flagger replaces those of its target by itself.
+func keepsOwnPods(s *subject) bool {
+	user := s.facts.TemplateUser
+	return s.Rollout.Replicas > 0 && slices.Contains([]v1alpha1.WorkloadKind{v1alpha1.ArgoRollout, ""}, user.Kind)
+}
+
+// staleOwnPods returns the changes of sources that those Pods lack, and that no current rollout delivers.
+func staleOwnPods(s *subject) freshness.Lines {
+	if !keepsOwnPods(s) {
+		return nil
+	}
+	return slices.DeleteFunc(nextRestart(s), func(line *freshness.Line) bool { return line.Kind == v1alpha1.Manual })
+}
+
+// ownPodsAdvice names the stale Pods of a Deployment behind a workloadRef, and the fix. It is empty if there is no such Pod.
+func ownPodsAdvice(namespace, deployment string, lines freshness.Lines) string {
+	var pods []string
+	for _, line := range lines {
+		for _, reading := range line.Readings {
+			if reading.Ground == freshness.Older {
+				pods = append(pods, reading.Name)
+			}
+		}
+	}
+	for _, pod := range lines.Terminating() {
+		pods = append(pods, pod.Name)
+	}
+	if slices.Sort(pods); len(pods) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the Deployment %s has stale Pods of its own, which KICK does not restart (%s): delete them, or run "+
+		"kubectl scale deployment/%[1]s -n %[3]s --replicas=0 if the Rollout can serve alone (workloadRef.scaleDown: never, the default, "+
+		"keeps them running)", deployment, words.Some(slices.Compact(pods)), namespace)
+}
+
+// referencedDoubts qualifies the result for a Rollout whose referenced Deployment has stale Pods. They usually serve the same traffic.
+func referencedDoubts(s *subject) []string {
+	referenced := s.facts.Referenced
+	if len(referenced.Pods) == 0 {
+		return nil
+	}
+	changes := maps.Clone(s.Changes)
+	maps.DeleteFunc(changes, func(source deps.Source, _ time.Time) bool { return source.Kind == v1alpha1.Manual })
+	evidence := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: referenced.Pods}, Debuts: s.facts.Debuts, Returned: s.facts.Returned}
+	if advice := ownPodsAdvice(s.facts.Namespace, referenced.Name, freshness.Check(evidence, changes).Of(changes)); advice != "" {
+		return []string{advice}
+	}
+	return nil
 }
 
 // templateDoubts qualifies the result for a workload without Pods, which a Rollout may refer to. The request that named the Rollout may
@@ -64,8 +130,13 @@ func templateUse(s *subject) string {
 	said, remedy := fmt.Sprintf("Flagger runs this template as %s, and rolls out the sources that it tracks", user.ID), "labels"
 	if user.Kind == v1alpha1.ArgoRollout {
 		said, remedy = fmt.Sprintf("the Rollout %s runs this template", user.Name), "labels, and discovery.kinds has to list Rollout"
+		if keepsOwnPods(s) {
+			said += " (the Deployment has Pods too: scale it to zero, or delete them after each change)"
+		}
 	}
-	switch {
+	switch advice := ownPodsAdvice(s.facts.Namespace, s.facts.Name, staleOwnPods(s)); {
+	case advice != "":
+		return fmt.Sprintf("a restart would start a release of the Rollout %s, so %s", cmp.Or(user.Name, "that runs this template"), advice)
 	case user.Name == "":
 		return "another workload last ran this template, and the permission to list rollouts.argoproj.io is missing" + never
 	case user.Managed:

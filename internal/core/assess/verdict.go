@@ -28,6 +28,10 @@ func (r Review) Verdict(excluded []deps.Source) Verdict {
 	switch {
 	case !r.subject.facts.Scope.Managed():
 		return Verdict{OutcomeUndecided, "not judged: no policy selects the workload any more"}
+	case r.Situation == OwnPodsStale:
+		return Verdict{OutcomeStale, r.Sentence()}
+	case len(r.Proofs) == 0 && r.Except.Any():
+		return Verdict{OutcomeUndecided, r.Sentence()}
 	case len(r.Proofs) == 0:
 		return Verdict{OutcomeUndecided, "no change of a source that counts is on record"}
 	case len(r.Lacked) == 0:
@@ -61,9 +65,9 @@ func (r Review) verdictWithoutStalePods(excluded []deps.Source) Verdict {
 		return Verdict{OutcomeFresh, "some changes are taken as carried because of adoption: Trust, " +
 			"and every running Pod carries the others"}
 	case len(r.Unfollowed)+len(excluded) > 0:
-		return Verdict{OutcomeFresh, "every running Pod carries the last change of each source that KICK follows"}
+		return Verdict{OutcomeFresh, "every running Pod carries the last change of each source that KICK follows" + r.asFetched()}
 	default:
-		return Verdict{OutcomeFresh, "every running Pod carries the last change of each source it reads"}
+		return Verdict{OutcomeFresh, "every running Pod carries the last change of each source it reads" + r.asFetched()}
 	}
 }
 

@@ -35,6 +35,8 @@ type Finding struct {
 	Stale []string
 	// Doubt says why a rotation could go unnoticed, empty if it cannot.
 	Doubt string
+	// Mismatch says why the statuses suggest old content although none shows a rotation, empty if they do not. It causes no restart.
+	Mismatch string
 	// MountedSince is when the oldest Pod that mounts the class was scheduled, even a terminating one. It is zero for none.
 	MountedSince time.Time
 
@@ -72,7 +74,7 @@ func Judge(class deps.Reference, w Workload, report Report) Finding {
 			f.held = append(f.held, m.status.Versions)
 		}
 		stale, doubt := m.judge(report.Watched)
-		f.Doubt = cmp.Or(f.Doubt, doubt)
+		f.Doubt, f.Mismatch = cmp.Or(f.Doubt, doubt), cmp.Or(f.Mismatch, m.mismatch(f.held))
 		switch {
 		case stale:
 			f.Stale, f.rotated = append(f.Stale, m.Name), append(f.rotated, m.status.Versions)
@@ -94,6 +96,8 @@ func Doubts(findings []Finding) (doubts []string) {
 	for _, f := range findings {
 		if f.Doubt != "" {
 			doubts = append(doubts, "KICK cannot tell whether the SecretProviderClass "+f.Class.Name+" has rotated: "+f.Doubt)
+		} else if f.Mismatch != "" {
+			doubts = append(doubts, "Pods may have old content of the SecretProviderClass "+f.Class.Name+": "+f.Mismatch)
 		}
 	}
 	return doubts
@@ -148,10 +152,7 @@ func mountOf(object *corev1.Pod, class deps.Source, status *Status) (mount, bool
 // The driver writes the files, then the status, and only then lets the first container start. So a container that started after the last
 // write has the files of that write. A write in the second of the start is the mount itself if the status is older than the Pod.
 func (m mount) judge(watched bool) (stale bool, doubt string) {
-	var started time.Time
-	for _, reader := range m.class.Readers {
-		started = instant.Earliest(started, m.Runs[reader.Container].Present)
-	}
+	started := m.started()
 	switch {
 	case started.IsZero():
 		return false, ""
@@ -166,6 +167,30 @@ func (m mount) judge(watched bool) (stale bool, doubt string) {
 		return false, "the Pods mount it twice, so only the request shows a rotation"
 	}
 	return stale, doubt
+}
+
+// started is the earliest start among the containers that mount the class, zero for none.
+func (m mount) started() (at time.Time) {
+	for _, reader := range m.class.Readers {
+		at = instant.Earliest(at, m.Runs[reader.Container].Present)
+	}
+	return at
+}
+
+// mismatch compares the status with its containers, and with the versions of the Pods so far. The driver recreates a deleted status
+// with the versions of that moment, which hides a rotation.
+func (m mount) mismatch(held []uint64) string {
+	switch started := m.started(); {
+	case m.status == nil:
+		return ""
+	case m.status.Versions != held[0]:
+		return "their statuses show different versions; kubectl kick restart replaces the Pods"
+	case !started.IsZero() && m.status.CreatedAt.After(started):
+		return "the status of the Pod " + m.Name + " is younger than its container, so it does not show what the container read; " +
+			"kubectl kick restart replaces the Pod"
+	default:
+		return ""
+	}
 }
 
 // reached reports whether the rotation of an instant has come to the Pod. The zero instant stands for no rotation. The Pod that showed

@@ -1,6 +1,6 @@
 // Package csi judges Pods against what the Secrets Store CSI driver reports of their mounts.
 //
-// Each Pod fetches its own files, at its own time. So each Pod is judged against its own status, and never against another Pod's.
+// Each Pod fetches its own files, at its own time. So only its own status makes a Pod stale, and never another Pod's.
 package csi
 
 import (

@@ -147,6 +147,25 @@ func TestALentTemplateIsNeitherStampedNorCalledFresh(t *testing.T) {
 	w.expect("NoLongerRequired/TemplateOnly", "NoLongerRequired/TemplateOnly", "NoLongerRequired/TemplateOnly", "Executing/Stamping")
 }
 
+func TestStalePodsBehindAWorkloadRefNeedAPerson(t *testing.T) {
+	w := newWorld(t)
+	w.facts.Name, w.facts.Rollout.Replicas, w.pods[0].Name = "web", 1, "web-1-a"
+	w.facts.TemplateUser = assess.TemplateUser{ID: canary.ID{Kind: v1alpha1.ArgoRollout, Name: "shop"}}
+	if w.decide(); !strings.Contains(w.status.Ready().Message, "(web-1-a): delete them, or run kubectl scale deployment/web") {
+		t.Errorf("got %+v", w.status)
+	}
+	w.pass(10)
+	w.startPods(70)
+	w.decide()
+	w.pass(10)
+	w.facts.Changes[db] = at(80)
+	w.decide()
+	w.facts.TemplateUser.Kind = v1alpha1.Deployment // Flagger replaces the Pods of its target.
+	w.decide()
+	const stale, ended = "WaitingForRollout/OwnPodsStale", "NoLongerRequired/TemplateOnly"
+	w.expect(stale, ended, stale, ended)
+}
+
 func TestADeploymentWithoutPodsProvesNothingToThoseWhoMayNotSeeRollouts(t *testing.T) {
 	w := newWorld(t)
 	w.facts.TemplateUser.Unseen = true

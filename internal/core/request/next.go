@@ -106,6 +106,8 @@ func (d decision) act() Step {
 		return d.retain()
 	case assess.TemplateOnly:
 		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonTemplateOnly, d.Sentence())
+	case assess.OwnPodsStale:
+		return d.wait(stored.OwnPodsStale.Phase, stored.OwnPodsStale.Reason, d.Sentence())
 	case assess.Unmanaged:
 		return d.endUnmanaged()
 	case assess.Sourceless:

@@ -121,9 +121,9 @@ func Restarting(status *v1alpha1.KickRequestStatus) bool {
 	return slices.Contains([]Stage{Stamping, RollingOut, Draining}, StageOf(status))
 }
 
-// TemplateOnly reports whether a request has ended because another workload runs the template of its target.
+// TemplateOnly reports whether a request says that another workload runs the template of its target.
 func TemplateOnly(status *v1alpha1.KickRequestStatus) bool {
-	return status.Ready().Reason == v1alpha1.ReasonTemplateOnly
+	return slices.Contains([]string{v1alpha1.ReasonTemplateOnly, v1alpha1.ReasonOwnPodsStale}, status.Ready().Reason)
 }
 
 // Flapping reports whether a restart is at least the third in a row for sources that keep changing. The second, with a streak of one, is

@@ -79,6 +79,8 @@ var (
 
 	// RolloutBlocked comes before the gate: the restart is not due yet.
 	RolloutBlocked = wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutBlocked, AwaitingRollout, byPerson)
+	// OwnPodsStale never reaches the gate: KICK does not restart the workload.
+	OwnPodsStale = wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonOwnPodsStale, Blocked, byPerson)
 
 	ProviderUnavailable = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonProviderUnavailable, Blocked, byPerson)
 	OwnerUnknown        = wait(v1alpha1.PhaseWaitingForOwner, v1alpha1.ReasonOwnerUnknown, Blocked, byPerson)

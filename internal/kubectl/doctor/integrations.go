@@ -30,6 +30,9 @@ func checkIntegrations(ctx context.Context, e *examination) {
 		if len(asking) > 0 && !e.failed(err, "the kinds of "+f.Name) {
 			checkFeature(ctx, e, f, asking, served)
 		}
+		if served && f == feature.SecretsStoreCSI && len(asking) > 0 {
+			checkRotation(ctx, e)
+		}
 		if served && f == feature.ArgoRollouts {
 			checkRolloutsSeen(ctx, e)
 			hintAtRollouts(ctx, e, asking)

@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -29,6 +32,18 @@ func TestTheDoctorNamesWhatAnIntegrationLacks(t *testing.T) {
 			h.objects = append(h.objects, named(rollout, namespace, "web"))
 		}
 	}
+	driver := func(tag string, arguments ...string) step {
+		return func(h *fakeCluster) {
+			set := &appsv1.DaemonSet{}
+			set.Spec.Template.Spec.Containers = []corev1.Container{{Image: "registry.k8s.io/csi-secrets-store/driver:" + tag, Args: arguments}}
+			h.objects = append(h.objects, named(set, "kube-system", "csi"))
+		}
+	}
+	republished := func(h *fakeCluster) {
+		object := &storagev1.CSIDriver{Spec: storagev1.CSIDriverSpec{RequiresRepublish: new(true)}}
+		h.objects = append(h.objects, named(object, "", "secrets-store.csi.k8s.io"))
+	}
+	const rotates = "--enable-secret-rotation"
 	argo, csi := installed(feature.ArgoRollouts), installed(feature.SecretsStoreCSI)
 	asksRollouts := func(h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout}
@@ -51,6 +66,13 @@ func TestTheDoctorNamesWhatAnIntegrationLacks(t *testing.T) {
 		"no right to the statuses": {
 			[]step{csi, followsCSI, denied("watch secretproviderclasspodstatuses")}, true, []string{"secretsStoreCSI.enabled"},
 		},
+		"no driver":                {[]step{csi, followsCSI}, false, []string{"no DaemonSet looks like the driver"}},
+		"rotation by default":      {[]step{csi, followsCSI, driver("v1.5.6")}, false, []string{"kube-system/csi) is off", "enableSecretRotation"}},
+		"rotation switched off":    {[]step{csi, followsCSI, driver("v1.5.6", rotates, rotates+"=false")}, false, []string{"is off"}},
+		"rotation by variable":     {[]step{csi, followsCSI, driver("v1.5.6", rotates+"=$(ON)")}, false, []string{`is "$(ON)"`}},
+		"rotation by polling":      {[]step{csi, followsCSI, driver("v1.5.6", rotates)}, false, []string{"is on"}},
+		"rotation by kubelet":      {[]step{csi, followsCSI, driver("v1.6.0", rotates+"=true"), republished}, false, []string{"is on"}},
+		"no republish":             {[]step{csi, followsCSI, driver("v1.6.0@sha256:1", rotates)}, false, []string{"is off", "requiresRepublish"}},
 		"no right to see Rollouts": {[]step{argo, denied("list rollouts")}, true, []string{"workloadRef", "list rollouts"}},
 		"Rollouts out of reach": {
 			[]step{argo, asksRollouts, rolloutIn("shop"), rolloutIn("bank")}, false, []string{"these Rollouts: bank/web ", "discovery.kinds"},

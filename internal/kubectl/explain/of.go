@@ -269,7 +269,7 @@ func readingLines(line *freshness.Line) []string {
 }
 
 func decisionOf(in Input, explanation request.Explanation) Decision {
-	if explanation.TemplateUsedElsewhere {
+	if explanation.TemplateUsedElsewhere && explanation.Situation != assess.OwnPodsStale {
 		return Decision{Action: ActionNothing, Reason: v1alpha1.ReasonTemplateOnly, Message: explanation.Sentence()}
 	}
 	if in.Request == nil && explanation.Situation == assess.AtRest {

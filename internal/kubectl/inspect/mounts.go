@@ -28,6 +28,8 @@ func noteMounts(target *workload.Workload, gathered *assess.Facts, states map[de
 			state.Detail = "the files have changed under " + words.Some(mount.Stale)
 		case mount.Doubt != "":
 			state = explain.SourceState{Standing: explain.Unseen, Detail: "KICK cannot tell whether it has rotated: " + mount.Doubt}
+		case mount.Mismatch != "":
+			state.Detail = "Pods may have old content: " + mount.Mismatch
 		case podsUnseen:
 			state = explain.SourceState{Standing: explain.Unseen, Detail: "only the Pods show its rotations"}
 		}
