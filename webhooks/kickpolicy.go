@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -25,12 +26,14 @@ const kickPolicyPath = "/validate-kick-dev-v1alpha1-kickpolicy"
 type policyValidator[P v1alpha1.Policy] struct {
 	scopes *facts.Scopes
 	clock  Clock
+	// reviews asks the API server about permissions.
+	reviews client.Writer
 }
 
 // policyHandler validates policies of both kinds.
-func policyHandler(scheme *runtime.Scheme, scopes *facts.Scopes, clock Clock) admission.HandlerFunc {
-	own := admission.WithValidator(scheme, &policyValidator[*v1alpha1.KickPolicy]{scopes, clock})
-	cluster := admission.WithValidator(scheme, &policyValidator[*v1alpha1.ClusterKickPolicy]{scopes, clock})
+func policyHandler(scheme *runtime.Scheme, scopes *facts.Scopes, clock Clock, reviews client.Writer) admission.HandlerFunc {
+	own := admission.WithValidator(scheme, &policyValidator[*v1alpha1.KickPolicy]{scopes, clock, reviews})
+	cluster := admission.WithValidator(scheme, &policyValidator[*v1alpha1.ClusterKickPolicy]{scopes, clock, reviews})
 	return func(ctx context.Context, request admission.Request) admission.Response {
 		if request.Kind.Kind == v1alpha1.KindClusterPolicy {
 			return cluster.Handle(ctx, request)
@@ -44,7 +47,7 @@ func (v *policyValidator[P]) ValidateCreate(ctx context.Context, created P) (adm
 	if faults := append(ValidateKickPolicy(created), v.surplus(ctx, created)...); len(faults) > 0 {
 		return nil, invalid(created.PolicyKind(), created.GetName(), faults)
 	}
-	return Advice(ctx, v.scopes, v.clock, created), nil
+	return Advice(ctx, v.scopes, v.clock, created, readableByWriter(ctx, v.reviews)), nil
 }
 
 // surplus refuses a policy for which there is no room. The guard asks each policy of a namespace, so their number bounds its time.
@@ -74,7 +77,7 @@ func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P)
 	if faults := ValidateKickPolicy(updated); len(faults) > 0 {
 		return nil, invalid(updated.PolicyKind(), updated.GetName(), addedFaults(ValidateKickPolicy(old), faults))
 	}
-	return Advice(ctx, v.scopes, v.clock, updated), nil
+	return Advice(ctx, v.scopes, v.clock, updated, readableByWriter(ctx, v.reviews)), nil
 }
 
 // ValidateDelete implements admission.Validator. It allows every deletion.

@@ -66,7 +66,7 @@ func TestAFullNamespaceTakesNoFurtherPolicy(t *testing.T) {
 	for stored, want := range map[int]string{v1alpha1.MaxPolicies - 1: "<nil>", v1alpha1.MaxPolicies: "has 1000 policies, and the limit is 1000"} {
 		g := hoard(t, stored, 1)
 		g.scopes.Workloads.Live = g.scopes.Cache
-		validator := &policyValidator[*v1alpha1.KickPolicy]{g.scopes, g.clock}
+		validator := &policyValidator[*v1alpha1.KickPolicy]{scopes: g.scopes, clock: g.clock}
 		if _, err := validator.ValidateCreate(t.Context(), managing()); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("beside %d policies: %v, want %s", stored, err, want)
 		}

@@ -23,7 +23,8 @@ func (w *requestWrite) proceedFaults(ctx context.Context) field.ErrorList {
 	}
 	if word.Override && !w.may(ctx, verbOverride) {
 		faults = append(faults, field.Forbidden(path.Child("override"), fmt.Sprintf(
-			"user %q has no right to %s kickrequests.%s in this namespace", w.writer.Username, verbOverride, v1alpha1.GroupVersion.Group)))
+			"user %q has no right to %s kickrequests.%s in namespace %s",
+			w.writer.Username, verbOverride, v1alpha1.GroupVersion.Group, w.updated.Namespace)))
 	}
 	return faults
 }

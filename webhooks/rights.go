@@ -8,6 +8,7 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -18,7 +19,7 @@ import (
 func (w *requestWrite) may(ctx context.Context, verb string) bool {
 	review := &authorizationv1.LocalSubjectAccessReview{
 		ObjectMeta: metav1.ObjectMeta{Namespace: w.updated.Namespace},
-		Spec: reviewOf(w.writer, authorizationv1.ResourceAttributes{
+		Spec: reviewOf(w.writer, v1alpha1.GroupVersion, authorizationv1.ResourceAttributes{
 			Resource: "kickrequests", Verb: verb, Namespace: w.updated.Namespace, Name: w.updated.Name,
 		}),
 	}
@@ -39,7 +40,7 @@ func (w *requestWrite) clusterOverrideFaults(ctx context.Context, parent *field.
 		return field.ErrorList{field.Invalid(path, true, "extends an override: set override too")}
 	}
 	review := &authorizationv1.SubjectAccessReview{
-		Spec: reviewOf(w.writer, authorizationv1.ResourceAttributes{Resource: "clusterkickpolicies", Verb: verbOverride}),
+		Spec: reviewOf(w.writer, v1alpha1.GroupVersion, authorizationv1.ResourceAttributes{Resource: "clusterkickpolicies", Verb: verbOverride}),
 	}
 	if err := w.reviews.Create(ctx, review); err != nil {
 		w.err = cmp.Or(w.err, fmt.Errorf("ask whether %s may override cluster policies: %w", w.writer.Username, err))
@@ -53,12 +54,14 @@ func (w *requestWrite) clusterOverrideFaults(ctx context.Context, parent *field.
 }
 
 // reviewOf holds everything that an authorizer may use.
-func reviewOf(writer authenticationv1.UserInfo, right authorizationv1.ResourceAttributes) authorizationv1.SubjectAccessReviewSpec {
+func reviewOf(
+	writer authenticationv1.UserInfo, api schema.GroupVersion, right authorizationv1.ResourceAttributes,
+) authorizationv1.SubjectAccessReviewSpec {
 	extra := make(map[string]authorizationv1.ExtraValue, len(writer.Extra))
 	for key, values := range writer.Extra {
 		extra[key] = authorizationv1.ExtraValue(values)
 	}
-	right.Group, right.Version = v1alpha1.GroupVersion.Group, v1alpha1.GroupVersion.Version
+	right.Group, right.Version = api.Group, api.Version
 	return authorizationv1.SubjectAccessReviewSpec{
 		User: writer.Username, UID: writer.UID, Groups: writer.Groups, Extra: extra, ResourceAttributes: &right,
 	}

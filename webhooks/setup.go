@@ -64,7 +64,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 		name, path string
 		handler    admission.Handler
 	}{
-		{registration.KickPolicy, kickPolicyPath, policyHandler(mgr.GetScheme(), scopes, options.Clock)},
+		{registration.KickPolicy, kickPolicyPath, policyHandler(mgr.GetScheme(), scopes, options.Clock, mgr.GetClient())},
 		{registration.KickRequest, kickRequestPath, admission.WithValidator(mgr.GetScheme(), &kickRequestValidator{
 			workloads: workloads, reviews: mgr.GetClient(), clock: options.Clock, account: options.account(),
 		})},

@@ -15,7 +15,7 @@ import (
 )
 
 // Advice returns the warnings for a valid policy. A failed read costs some warnings and never refuses the policy.
-func Advice(ctx context.Context, scopes *facts.Scopes, clock Clock, judged v1alpha1.Policy) []string {
+func Advice(ctx context.Context, scopes *facts.Scopes, clock Clock, judged v1alpha1.Policy, may Readable) []string {
 	parsed, _ := policy.Parse(judged)
 	if parsed.Cluster && !scopes.ClusterWide() {
 		return []string{"KICK is installed for some namespaces only, and ignores every ClusterKickPolicy"}
@@ -36,7 +36,7 @@ func Advice(ctx context.Context, scopes *facts.Scopes, clock Clock, judged v1alp
 	if around.listed = err == nil; err != nil {
 		logf.FromContext(ctx).Error(err, "admitting a policy without checking it against its namespaces")
 	}
-	warnings := advise(judged, parsed, around)
+	warnings := append(advise(judged, parsed, around), unprobedCanaries(ctx, &listing, parsed, namespaces, may)...)
 	if len(missed) > 0 {
 		warnings = append(warnings, "spec.discovery.workloadSelector: KICK never restarts a workload that only lends its template, "+
 			"and no policy manages the one that runs it; select "+words.Some(missed))

@@ -29,8 +29,10 @@ func (s *session) overridesCluster(ctx context.Context, override bool, policies 
 }
 
 // overridesCanary reports whether the followers of a canary need the override of cluster policies. It fails if the user lacks that right.
+// If the user sees no follower, the policies with shared sources count.
 func (s *session) overridesCanary(ctx context.Context, followers []*v1alpha1.KickRequest) (bool, error) {
-	if !slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return clusterHolder(r.Status.Gate) != "" }) {
+	unseen := len(followers) == 0
+	if !unseen && !slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return clusterHolder(r.Status.Gate) != "" }) {
 		return false, nil
 	}
 	installed, _ := s.Manager(ctx) // A user who may not read KICK's Deployment may still proceed.
@@ -40,7 +42,9 @@ func (s *session) overridesCanary(ctx context.Context, followers []*v1alpha1.Kic
 	}
 	policies = slices.DeleteFunc(policies, func(p policy.Policy) bool {
 		holds := func(r *v1alpha1.KickRequest) bool { return slices.Contains(r.Status.Gate.Policies, p.Reference()) }
-		return !p.NeedsClusterOverride || !slices.ContainsFunc(followers, holds)
+		holdsUnseen := unseen && len(p.SharedSources) > 0
+		asks := holdsUnseen || slices.ContainsFunc(followers, holds)
+		return !p.NeedsClusterOverride || !asks
 	})
 	may, err := s.overridesCluster(ctx, true, policies)
 	if err == nil && !may && len(policies) > 0 {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/feature"
 	"github.com/kick-dev/kick/internal/core/obstacle"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -109,16 +109,18 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 	}
 	installed, _ := cluster.Manager(ctx) // The inspector notes a failure.
 	scopes := inspect.Scopes(cluster, installed)
-	whole.Schedule, whole.Warnings = preview.ScheduleOf(parsed.Schedule, cluster.Now()), webhooks.Advice(ctx, scopes, cluster.Clock, p)
+	whole.Schedule = preview.ScheduleOf(parsed.Schedule, cluster.Now())
+	whole.Warnings = webhooks.Advice(ctx, scopes, cluster.Clock, p, func(workload.Key) bool { return true }) // The user lists them.
 	whole.Warnings = append(whole.Warnings, uninstalled(cluster.Client.RESTMapper(), &p.Terms().Discovery)...)
 	var namespaces []string
 	if namespaces, whole.Replaces, err = reachOf(ctx, scopes, p); err != nil {
 		return nil, err
 	}
+	forecast := &canary.Forecast{Policy: parsed}
 	for _, namespace := range namespaces {
 		report := whole
 		report.Namespace, report.Continued = namespace, len(reports) > 0
-		if err := previewWorkloads(ctx, cluster, p, parsed.Name, &report); err != nil {
+		if err := previewWorkloads(ctx, cluster, p, forecast, &report); err != nil {
 			return nil, err
 		}
 		if !parsed.Cluster || len(report.Workloads)+len(report.Released) > 0 {
@@ -128,6 +130,7 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 	if len(reports) == 0 {
 		reports = append(reports, whole)
 	}
+	preview.AddCanaries(reports, forecast)
 	return reports, nil
 }
 
@@ -164,7 +167,10 @@ func reachOf(ctx context.Context, scopes *facts.Scopes, p v1alpha1.Policy) (name
 }
 
 // previewWorkloads looks at the workloads as if the policy were stored.
-func previewWorkloads(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Policy, name string, report *preview.Report) error {
+func previewWorkloads(
+	ctx context.Context, cluster *connection.Cluster, p v1alpha1.Policy, forecast *canary.Forecast, report *preview.Report,
+) error {
+	name := forecast.Policy.Name
 	inspector, err := inspect.New(ctx, cluster, report.Namespace)
 	if err != nil {
 		return err
@@ -210,8 +216,10 @@ func previewWorkloads(ctx context.Context, cluster *connection.Cluster, p v1alph
 		}
 		report.Unseen = merged(report.Unseen, of.Unseen)
 	}
-	report.Unseen, report.Canaries = merged(inspector.Unseen, report.Unseen), trialsUnder(after, workloads, report)
-	return nil
+	report.Unseen = merged(inspector.Unseen, report.Unseen)
+	return scopes.Foresee(ctx, forecast, workloads, func(c facts.Consumer) []deps.Source {
+		return report.Following(shown(c.Workload.Key), c.Workload.References())
+	})
 }
 
 // reachers names the policies that manage or restrain a workload.
@@ -251,25 +259,4 @@ func heldClaims(ctx context.Context, reader client.Reader, namespace string, all
 		}
 	}
 	return warnings, nil
-}
-
-// trialsUnder says who would go first with a change of each source that counts in a preview, if all consumers were free to restart.
-func trialsUnder(policies []policy.Policy, workloads []*workload.Workload, report *preview.Report) (trials []preview.Trial) {
-	peers, places := map[string][]canary.Peer{}, map[string]int{}
-	for _, w := range workloads {
-		consumer := facts.Consumer{Workload: w, Scope: policy.ScopeOf(policies, w.Described())}.Peer()
-		peer, takesPart := consumer.Foreseen()
-		if !takesPart {
-			continue
-		}
-		for _, name := range report.Following(shown(w.Key), w.References()) {
-			peers[name], places[name] = append(peers[name], peer), max(places[name], consumer.Scope.Canaries())
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(peers)) {
-		if trial := preview.TrialOf(name, peers[name], places[name]); len(trial.First) > 0 && len(trial.Then) > 0 && report.Counts(name) {
-			trials = append(trials, trial)
-		}
-	}
-	return trials
 }

@@ -6,10 +6,13 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 func newProceed(p *plugin) *cobra.Command {
@@ -22,19 +25,19 @@ func newProceed(p *plugin) *cobra.Command {
 		Example: "  kubectl kick proceed deployment/router -n shop",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: p.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
-			return proceed(ctx, s, shown(key), override)
+			return proceed(ctx, s, key, override)
 		}),
 	}
 	cmd.Flags().BoolVar(&override, "override", false, "Also pass a canary that a ClusterKickPolicy asks for; takes the override role")
 	return cmd
 }
 
-func proceed(ctx context.Context, s *session, name string, override bool) error {
-	list, err := s.Requests(ctx, false)
+func proceed(ctx context.Context, s *session, key workload.Key, override bool) error {
+	requests, err := s.VisibleRequests(ctx)
 	if err != nil {
 		return err
 	}
-	canary, followers, err := trialOf(list.Items, name, override)
+	canary, followers, err := trialOf(requests, key, override)
 	if err != nil {
 		return err
 	}
@@ -50,44 +53,93 @@ func proceed(ctx context.Context, s *session, name string, override bool) error 
 	written.Spec.Proceed = &v1alpha1.Proceed{
 		Stamp: canary.Status.CurrentRollout.ID(), RequestedBy: user, Override: override, ClusterOverride: clusterOverride,
 	}
-	if err := s.Client.Patch(ctx, written, client.MergeFrom(canary)); err != nil {
-		return fmt.Errorf("let the followers of %s go on: %w", targetOf(canary), err)
+	err = s.Client.Patch(ctx, written, client.MergeFrom(canary))
+	if refused := apierrors.IsForbidden(err) || apierrors.IsInvalid(err); refused && canary.Namespace != key.Namespace {
+		return fmt.Errorf("the canary is %s, and you need KICK's override role in that namespace: %w", seenFrom(key, canary), err)
+	} else if err != nil {
+		return fmt.Errorf("let the followers of %s go on: %w", seenFrom(key, canary), err)
 	}
 	for _, follower := range followers {
-		s.say("%s: no longer waits for %s", targetOf(follower), targetOf(canary))
+		s.say("%s: no longer waits for %s", seenFrom(key, follower), seenFrom(key, canary))
+	}
+	if len(followers) == 0 {
+		s.say("%s: counts as a passed canary; you can see no workload that waits for it", shown(key))
 	}
 	return nil
 }
 
+// seenFrom names the workload of a request, with its namespace if that is not the named workload's.
+func seenFrom(named workload.Key, r *v1alpha1.KickRequest) string {
+	if r.Namespace == named.Namespace {
+		return targetOf(r)
+	}
+	return connection.TargetOf(r).ID().Qualified()
+}
+
+// follows reports whether a request waits for the restart of a canary.
+func follows(r, canary *v1alpha1.KickRequest) bool {
+	switch gate := r.Status.Gate; {
+	case gate == nil || gate.Reason == v1alpha1.ReasonAwaitingCopy:
+		return false
+	case gate.CanaryUID != "":
+		return gate.CanaryUID == canary.Spec.TargetRef.UID
+	default:
+		return r.Namespace == canary.Namespace && gate.Canary == targetOf(canary)
+	}
+}
+
 // trialOf finds a canary and its followers by the name of either. It fails if the user's word would not let them go on.
 func trialOf(
-	requests []v1alpha1.KickRequest, name string, override bool,
+	requests []v1alpha1.KickRequest, key workload.Key, override bool,
 ) (canary *v1alpha1.KickRequest, followers []*v1alpha1.KickRequest, err error) {
-	byName, waitingFor := map[string]*v1alpha1.KickRequest{}, map[string][]*v1alpha1.KickRequest{}
-	awaited := ""
-	for i := range requests {
-		r := &requests[i]
-		if byName[targetOf(r)] = r; r.Status.Gate != nil && r.Status.Gate.Canary != "" {
-			waitingFor[r.Status.Gate.Canary] = append(waitingFor[r.Status.Gate.Canary], r)
-			if targetOf(r) == name {
-				awaited = r.Status.Gate.Canary
+	matching := func(matches func(*v1alpha1.KickRequest) bool) (found []*v1alpha1.KickRequest) {
+		for i := range requests {
+			if matches(&requests[i]) {
+				found = append(found, &requests[i])
 			}
 		}
+		return found
 	}
-	if len(waitingFor[name]) > 0 {
-		awaited = name
+	named := &v1alpha1.KickRequest{}
+	if found := matching(func(r *v1alpha1.KickRequest) bool { return connection.TargetOf(r) == key }); len(found) > 0 {
+		named = found[0]
 	}
-	canary, followers = byName[awaited], waitingFor[awaited]
+	for _, canary = range slices.Insert(matching(func(r *v1alpha1.KickRequest) bool { return follows(named, r) }), 0, named) {
+		if followers = matching(func(r *v1alpha1.KickRequest) bool { return follows(r, canary) }); len(followers) > 0 {
+			break
+		}
+	}
 	switch {
-	case canary == nil:
-		err = fmt.Errorf("no workload waits for %s, and it waits for no canary; `kubectl kick status` shows what waits", name)
+	case len(followers) == 0:
+		err = withoutFollowers(&named.Status, shown(key), override)
 	case !begun(&canary.Status, followers[0].Status.Gate):
 		err = fmt.Errorf("the canary %s has not begun its restart (%s); to choose another, move the label %s=true",
-			awaited, progress(canary), v1alpha1.CanaryLabel)
+			seenFrom(key, canary), progress(canary), v1alpha1.CanaryLabel)
 	case !override && slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return clusterHolder(r.Status.Gate) != "" }):
-		err = fmt.Errorf("a ClusterKickPolicy asks for the canary %s: add --override, which takes KICK's override role", awaited)
+		err = fmt.Errorf("a ClusterKickPolicy asks for the canary %s: add --override, which takes KICK's override role", seenFrom(key, canary))
 	}
 	return canary, followers, err
+}
+
+// withoutFollowers says why a workload cannot proceed for which the user sees neither a canary nor a follower. An override passes a
+// canary all the same: its followers may be in namespaces that the user cannot see, or their copies may come later.
+func withoutFollowers(status *v1alpha1.KickRequestStatus, name string, override bool) error {
+	gate, last := ptr.Deref(status.Gate, v1alpha1.Gate{}), ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{})
+	unproven := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
+	alone := fmt.Sprintf("to restart only this workload: kubectl kick restart %s --override", name)
+	switch {
+	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
+		return fmt.Errorf("%s waits for the copy of its canary, which has not changed yet; update that copy, or, %s", name, alone)
+	case gate.CanaryUID != "":
+		return fmt.Errorf("%s waits for a canary in a namespace whose requests you cannot see; ask somebody who has KICK's "+
+			"override role there, or, %s", name, alone)
+	case last.Canary == "" || !unproven:
+		return fmt.Errorf("no workload waits for %s, and it waits for no canary; `kubectl kick status` shows what waits", name)
+	case !override:
+		return fmt.Errorf("no workload that you can see waits for the canary %s; to pass it for other namespaces, add --override", name)
+	default:
+		return nil
+	}
 }
 
 // begun reports whether the restart on record is the one that a follower waits for.

@@ -16,6 +16,7 @@ import (
 	"k8s.io/cli-runtime/pkg/printers"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -75,6 +76,7 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 	}
 	table := &statusTable{tabWriter: printers.GetNewTabWriter(s.Out), everywhere: options.everywhere, wide: options.as == formatWide}
 	for i := range found {
+		s.NameCanary(ctx, &found[i])
 		table.add(&found[i], s.Now())
 	}
 	if err := table.Flush(); err != nil {
@@ -93,6 +95,7 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		case kind == watch.Deleted:
 			s.remark("The request of %s in namespace %s is gone.", targetOf(r), r.Namespace)
 		default:
+			s.NameCanary(ctx, r)
 			table.add(r, s.Now()) // A change shows even if it ends the request.
 		}
 		return false, table.Flush()
@@ -174,7 +177,7 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 	}
 	cells := []string{
 		targetOf(r), string(cmp.Or(status.Phase, v1alpha1.PhasePending)), cmp.Or(ready.Reason, "-"),
-		until(status.Gate, now), changed, causes(status),
+		until(status, now), changed, causes(status),
 	}
 	if t.wide {
 		cells = append(cells, cmp.Or(strings.Join(strings.Fields(ready.Message), " "), "-"))
@@ -193,7 +196,11 @@ func clusterHolder(held *v1alpha1.Gate) string {
 }
 
 // until says when a wait ends. It adds what the reader cannot find among the policies of the namespace: a canary or a cluster policy.
-func until(gate *v1alpha1.Gate, now time.Time) string {
+func until(status *v1alpha1.KickRequestStatus, now time.Time) string {
+	if status.Ready().Reason == v1alpha1.ReasonSoaking {
+		return "its new Pods have stayed ready"
+	}
+	gate := status.Gate
 	if gate == nil {
 		return "-"
 	}
@@ -201,11 +208,13 @@ func until(gate *v1alpha1.Gate, now time.Time) string {
 	if at := stored.TimeOf(end); at.After(now) {
 		end += " (in " + duration.HumanDuration(at.Sub(now)) + ")"
 	}
-	switch holder := clusterHolder(gate); {
+	switch holder, awaited := clusterHolder(gate), cmp.Or(gate.Canary, canary.Elsewhere); {
 	case gate.Reason == v1alpha1.ReasonCanaryFailed:
-		return gate.Canary + " recovers"
-	case gate.Canary != "":
-		return gate.Canary + " is restarted"
+		return awaited + " recovers"
+	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
+		return awaited + " gets the change"
+	case gate.Reason == v1alpha1.ReasonAwaitingCanary:
+		return awaited + " is restarted"
 	case holder == "":
 		return cmp.Or(end, "-")
 	case end == "":

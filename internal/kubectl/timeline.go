@@ -38,6 +38,9 @@ func newTimeline(p *plugin) *cobra.Command {
 				return err
 			}
 			requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
+			for i := range requests {
+				s.NameCanary(ctx, &requests[i])
+			}
 			var events eventsv1.EventList
 			if err := s.Client.List(ctx, &events, s.In(everywhere)); apierrors.IsForbidden(err) {
 				s.remark("Not seen: events, which you may not list; the timeline uses requests only.")

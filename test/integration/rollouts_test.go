@@ -44,6 +44,7 @@ var _ = Describe("An Argo Rollout", Ordered, ContinueOnFailure, func() {
 		BeforeEach(func(ctx SpecContext) { installGitOps(ctx, "rollouts") }, NodeTimeout(patience))
 		itRestartsRollouts()
 		itHoldsRollouts()
+		itSoaksRollouts()
 		itSparesTheDeploymentOfARollout()
 
 		It("may lose its CRD in the middle of a restart", func(ctx SpecContext) {

@@ -1,6 +1,8 @@
 package workload
 
 import (
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -20,12 +22,15 @@ type PodTemplate struct {
 	references, classes []deps.Reference
 	// spec is nil in a cache.
 	spec *corev1.PodSpec
+	// probed is true if a container has a readiness probe.
+	probed bool
 }
 
 func readTemplate(template *corev1.PodTemplateSpec) PodTemplate {
 	return PodTemplate{
 		labels: template.Labels, annotations: template.Annotations, digest: rollout.Digest(template),
 		references: deps.Extract(&template.Spec), classes: csi.Classes(&template.Spec), spec: &template.Spec,
+		probed: slices.ContainsFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.ReadinessProbe != nil }),
 	}
 }
 

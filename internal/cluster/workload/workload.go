@@ -94,6 +94,9 @@ func (w *Workload) Candidate() selection.Candidate {
 // Canary reports whether the workload has the label of a canary.
 func (w *Workload) Canary() bool { return w.Labels()[v1alpha1.CanaryLabel] == "true" }
 
+// Probed reports whether a container of the Pod template has a readiness probe.
+func (w *Workload) Probed() bool { return w.template.probed }
+
 // PodLabels are the labels of the Pod template.
 func (w *Workload) PodLabels() labels.Set { return w.template.labels }
 

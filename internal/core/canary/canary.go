@@ -25,6 +25,9 @@ type ID struct {
 // String is the name that kubectl accepts, such as deployment/web.
 func (id ID) String() string { return strings.ToLower(string(id.Kind)) + "/" + id.Name }
 
+// Qualified is String with the namespace.
+func (id ID) Qualified() string { return id.String() + " in namespace " + id.Namespace }
+
 // State is how far a workload has come with one change.
 type State int
 

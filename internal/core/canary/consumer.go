@@ -36,15 +36,6 @@ type Consumer struct {
 	OwnDate time.Time
 }
 
-// Foreseen returns the consumer as it would be if all consumers were free to restart. It returns false if the consumer takes no part.
-func (c *Consumer) Foreseen() (Peer, bool) {
-	state := Due
-	if c.Rollout.OnDelete || c.Rollout.Paused {
-		state = Held
-	}
-	return c.in(state), c.Scope.Managed() && c.takesPart() && c.Rollout.Replicas > 0
-}
-
 // takesPart reports whether the consumer can be a canary or wait for one.
 func (c *Consumer) takesPart() bool { return c.Scope.Canaries() > 0 || c.Labelled }
 

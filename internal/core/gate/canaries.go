@@ -31,7 +31,7 @@ func canaries(input Input) *Block {
 	case first.State == canary.Behind:
 		block.Wait = stored.AwaitingCopy
 		block.Message = fmt.Sprintf("several copies of the %s have this content, and the copies in the policy's canaryNamespaces do "+
-			"not have it yet; a canary there has to try it first", source)
+			"not have it yet; %s has to try it first", source, name)
 	case verdict.Failed():
 		block.Wait = stored.CanaryFailed
 		block.Message = fmt.Sprintf("%[1]s failed with the change of %[2]s; correct the %[2]s, repair the canary, "+

@@ -11,6 +11,7 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -33,6 +34,8 @@ type Cluster struct {
 	Namespace string
 	// KickNamespace is where KICK is installed. Open leaves it empty, because the search costs requests.
 	KickNamespace string
+	// canaries holds the names that NameCanary has searched for.
+	canaries map[types.UID]string
 }
 
 // Scheme holds the types of Kubernetes, cert-manager, Argo Rollouts and KICK.

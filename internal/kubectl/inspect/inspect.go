@@ -90,6 +90,7 @@ func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (expl
 		return explain.Report{}, err
 	}
 	input.Unseen = slices.Concat(i.Unseen, input.Unseen)
+	i.cluster.NameCanary(ctx, input.Request)
 	report := explain.Of(input)
 	if !i.installed.Watches(target.Key.Namespace) {
 		report.Decision = explain.Decision{Action: explain.ActionNothing, Message: "KICK does not work in this namespace"}

@@ -34,8 +34,10 @@ type Report struct {
 	Schedule Schedule `json:"schedule"`
 	// Workloads that the policy would manage, nil if the cluster was not asked.
 	Workloads []Workload `json:"workloads,omitempty"`
-	// Canaries say who would go first with each shared source.
+	// Canaries say who would go first with each source that has several consumers in the namespace.
 	Canaries []Trial `json:"canaries,omitempty"`
+	// Copies are in the first report of a cluster policy, and are about all its namespaces.
+	Copies []Copies `json:"copies,omitempty"`
 	// Released are the workloads that the stored policy of that name manages and this one would not.
 	Released []string `json:"released,omitempty"`
 	// Unseen lists what the plugin could not read.
@@ -110,6 +112,7 @@ func (r Report) WriteText(out io.Writer, now time.Time) error {
 	w := text.NewWriter(out)
 	if !r.Continued {
 		r.writePolicy(w, now)
+		r.writeCopies(w)
 	}
 	if !r.Offline {
 		w.List("Not seen", r.Unseen)

@@ -20,41 +20,42 @@ type Trial struct {
 	Then  []string `json:"then"`
 }
 
-// TrialOf divides the consumers of a source into n canaries and their followers.
-func TrialOf(source string, peers []canary.Peer, n int) Trial {
-	trial, canaries := Trial{Source: source}, canary.Choose(peers, n)
-	for _, peer := range canaries {
-		trial.First, trial.Why = append(trial.First, peer.String()), canaries[0].Why()
+// AddCanaries completes the reports of one policy. A cluster policy gets its copies too, unless it only restricts and asks for no canary.
+func AddCanaries(reports []Report, forecast *canary.Forecast) {
+	local, _ := forecast.Orders()
+	for _, order := range local {
+		if i := slices.IndexFunc(reports, func(r Report) bool { return r.Namespace == order.First[0].Namespace }); i >= 0 {
+			reports[i].Canaries = append(reports[i].Canaries,
+				Trial{Source: order.Source.String(), First: namesOf(order.First), Why: order.First[0].Why(), Then: namesOf(order.Then)})
+		}
 	}
+	mayShare := !forecast.Policy.OnlyRestrains || forecast.Policy.Canaries > 0
+	if forecast.Policy.Cluster && mayShare {
+		reports[0].Copies = copiesOf(forecast)
+	}
+}
+
+func namesOf(peers []canary.Peer) (names []string) {
 	for _, peer := range peers {
-		if !slices.Contains(canaries, peer) {
-			trial.Then = append(trial.Then, peer.String())
-		}
-	}
-	return trial
-}
-
-// Counts reports whether changes of a source would count for one of the workloads.
-func (r Report) Counts(source string) bool {
-	return slices.ContainsFunc(r.Workloads, func(w Workload) bool {
-		return slices.ContainsFunc(w.Sources, func(s explain.Source) bool { return s.Name == source && counts(s) })
-	})
-}
-
-// Following names the sources of a workload. For a workload of another policy it goes by the references.
-func (r Report) Following(workload string, references []deps.Reference) (names []string) {
-	if i := slices.IndexFunc(r.Workloads, func(w Workload) bool { return w.Name == workload }); i >= 0 {
-		for _, source := range r.Workloads[i].Sources {
-			if counts(source) && !strings.HasPrefix(source.Name, string(v1alpha1.Manual)) {
-				names = append(names, source.Name)
-			}
-		}
-		return names
-	}
-	for _, reference := range references {
-		names = append(names, reference.String())
+		names = append(names, peer.String())
 	}
 	return names
+}
+
+// Following lists the sources of a workload. For a workload of another policy it goes by the references.
+func (r Report) Following(workload string, references []deps.Reference) (sources []deps.Source) {
+	if i := slices.IndexFunc(r.Workloads, func(w Workload) bool { return w.Name == workload }); i >= 0 {
+		for _, source := range r.Workloads[i].Sources {
+			if kind, name, _ := strings.Cut(source.Name, "/"); counts(source) && kind != string(v1alpha1.Manual) {
+				sources = append(sources, deps.Source{Kind: v1alpha1.SourceKind(kind), Name: name})
+			}
+		}
+		return sources
+	}
+	for _, reference := range references {
+		sources = append(sources, reference.Source)
+	}
+	return sources
 }
 
 func counts(s explain.Source) bool {

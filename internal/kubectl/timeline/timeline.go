@@ -72,6 +72,7 @@ func Of(requests []v1alpha1.KickRequest, events []eventsv1.Event, from, now time
 		lane.end(&r.Status)
 		lane.addHistory(r.Status.History, now)
 		lane.markCanary(r.Status.CurrentRollout)
+		lane.markPresent(&r.Status)
 		lane.Items = slices.DeleteFunc(lane.Items, func(item Item) bool {
 			return item.From.Before(from) && !item.Going && (item.To == nil || item.To.Before(from))
 		})
@@ -199,6 +200,16 @@ func (l *Lane) markCanary(current *v1alpha1.Rollout) {
 			item.Text += "; it " + current.Canary
 			return
 		}
+	}
+}
+
+// markPresent gives the running item the request's own words where no event has them: for a soak, and for a canary of another namespace.
+func (l *Lane) markPresent(status *v1alpha1.KickRequestStatus) {
+	ready := status.Ready()
+	followsElsewhere := status.Gate != nil && status.Gate.CanaryUID != ""
+	saysMore := followsElsewhere || ready.Reason == v1alpha1.ReasonSoaking
+	if i := slices.IndexFunc(l.Items, func(item Item) bool { return item.Going }); i >= 0 && saysMore {
+		l.Items[i].Text = ready.Reason + ": " + ready.Message
 	}
 }
 

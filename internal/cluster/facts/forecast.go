@@ -1,0 +1,41 @@
+package facts
+
+import (
+	"context"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// Foresee adds the workloads of one namespace to a forecast, as if the forecast's policy were stored. The function sources says which
+// sources count for a workload.
+func (s *Scopes) Foresee(
+	ctx context.Context, forecast *canary.Forecast, workloads []*workload.Workload, sources func(Consumer) []deps.Source,
+) error {
+	if len(workloads) == 0 || workloads[0].Key.Namespace == s.Reserved {
+		return nil
+	}
+	namespace, assumed := workloads[0].Key.Namespace, forecast.Policy
+	policies, err := s.Policies(ctx, namespace)
+	var own labels.Set
+	if err == nil && assumed.Cluster {
+		own, err = s.namespaceLabels(ctx, namespace)
+	}
+	if err != nil {
+		return err
+	}
+	policies = slices.DeleteFunc(policies, func(p policy.Policy) bool { return p.Name == assumed.Name })
+	if !assumed.Cluster || assumed.SelectsNamespace(own) {
+		policies = append(policies, assumed)
+	}
+	for _, w := range workloads {
+		consumer := Consumer{Workload: w, Scope: policy.ScopeOf(policies, w.Described())}
+		forecast.Add(new(consumer.Peer()), assumed.SuppliesCanaries(own), sources(consumer))
+	}
+	return nil
+}

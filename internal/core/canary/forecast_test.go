@@ -1,0 +1,57 @@
+package canary
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/rollout"
+)
+
+func TestAForecastNamesWhoGoesFirst(t *testing.T) {
+	ca := []deps.Source{{Kind: v1alpha1.ConfigMap, Name: "ca"}}
+	separate := policy.Policy{Name: "all", Cluster: true, Canaries: 1}
+	sharing := policy.Policy{Name: "all", Cluster: true, Canaries: 1, SharedSources: ca}
+	for name, tc := range map[string]struct {
+		policy        policy.Policy
+		beside        []policy.Policy
+		suppliers     []string
+		local, shared []string
+	}{
+		"each namespace has a canary":   {policy: separate, suppliers: []string{"a", "b"}, local: []string{"a+1", "b+1"}},
+		"copies have one":               {policy: sharing, suppliers: []string{"a", "b"}, shared: []string{"a+3"}},
+		"it comes from a supplier":      {policy: sharing, suppliers: []string{"b"}, shared: []string{"b+3"}},
+		"no supplier consumes the copy": {policy: sharing, local: []string{"a+1", "b+1"}},
+		"the policy asks for no canary": {policy: policy.Policy{Name: "all", Cluster: true}, suppliers: []string{"a", "b"}},
+		"a KickPolicy keeps its own too": {
+			policy: sharing, beside: []policy.Policy{{Name: "own", Canaries: 1}}, suppliers: []string{"b"},
+			local: []string{"a+1", "b+1"}, shared: []string{"b+3"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			forecast, scope := &Forecast{Policy: tc.policy}, policy.Scope{Policies: append(tc.beside, tc.policy)}
+			for _, namespace := range []string{"a", "b"} {
+				for replicas := range int32(3) { // The first runs no Pod.
+					id := ID{Namespace: namespace, Kind: v1alpha1.Deployment, Name: fmt.Sprint("web-", replicas)}
+					forecast.Add(&Consumer{ID: id, Scope: scope, Rollout: rollout.State{Replicas: replicas}}, slices.Contains(tc.suppliers, namespace), ca)
+				}
+			}
+			// brief gives the namespace of each canary, and the number of its followers.
+			brief := func(orders []Order) (texts []string) {
+				for _, order := range orders {
+					texts = append(texts, fmt.Sprintf("%s+%d", order.First[0].Namespace, len(order.Then)))
+				}
+				return texts
+			}
+			local, shared := forecast.Orders()
+			if diff := cmp.Diff([][]string{tc.local, tc.shared}, [][]string{brief(local), brief(shared)}); diff != "" {
+				t.Error(diff)
+			}
+		})
+	}
+}

@@ -1,0 +1,66 @@
+package connection
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
+)
+
+// mostSearched is how many other namespaces are asked for their requests, one by one.
+const mostSearched = 500
+
+// VisibleRequests lists the requests of the user's namespace, and of the others in which the user may list them. Without the
+// permission for all namespaces, it finds the others only if the user may list namespaces.
+func (c *Cluster) VisibleRequests(ctx context.Context) ([]v1alpha1.KickRequest, error) {
+	list, err := c.Requests(ctx, true)
+	var namespaces corev1.NamespaceList
+	if apierrors.IsForbidden(err) {
+		_ = c.Client.List(ctx, &namespaces, client.Limit(mostSearched)) // Most tenants may not.
+		list, err = c.Requests(ctx, false)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i := range namespaces.Items {
+		var more v1alpha1.KickRequestList
+		if name := namespaces.Items[i].Name; name != c.Namespace && c.Client.List(ctx, &more, client.InNamespace(name)) == nil {
+			list.Items = append(list.Items, more.Items...)
+		}
+	}
+	return list.Items, nil
+}
+
+// NameCanary fills in, for display, the canary of another namespace that a request waits for. The request, which may be nil, stays as it
+// is if the user cannot see that canary.
+func (c *Cluster) NameCanary(ctx context.Context, r *v1alpha1.KickRequest) {
+	if r == nil || r.Status.Gate == nil || r.Status.Gate.CanaryUID == "" {
+		return
+	}
+	gate := r.Status.Gate
+	if _, searched := c.canaries[gate.CanaryUID]; !searched {
+		if c.canaries == nil {
+			c.canaries = map[types.UID]string{}
+		}
+		c.canaries[gate.CanaryUID] = ""
+		visible, _ := c.VisibleRequests(ctx) // The request is readable without the name.
+		if i := slices.IndexFunc(visible, func(other v1alpha1.KickRequest) bool { return other.Spec.TargetRef.UID == gate.CanaryUID }); i >= 0 {
+			c.canaries[gate.CanaryUID] = TargetOf(&visible[i]).ID().Qualified()
+		}
+	}
+	if gate.Canary = c.canaries[gate.CanaryUID]; gate.Canary == "" {
+		return
+	}
+	gate.Message = strings.Replace(gate.Message, canary.Elsewhere, "the canary "+gate.Canary, 1)
+	if ready := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
+		ready.Message = strings.Replace(ready.Message, canary.Elsewhere, "the canary "+gate.Canary, 1)
+	}
+}

@@ -1,0 +1,92 @@
+package preview
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/text"
+)
+
+// Copies says how far a bad change would get if the sources of one name were copies of each other.
+type Copies struct {
+	Source string `json:"source"`
+	// Shared is true if the policy lists the source in sharedSources.
+	Shared bool `json:"shared"`
+	// ReachWithout and ReachWith count the namespaces that a bad change would reach, without and with that entry.
+	ReachWithout int `json:"reachWithout"`
+	ReachWith    int `json:"reachWith"`
+	// First are the canaries with that entry, and Why says what makes the first one a canary.
+	First []string `json:"first,omitempty"`
+	Why   string   `json:"why,omitempty"`
+}
+
+// copiesOf describes the shared sources of a cluster policy, and then the other sources that are consumed in several of its namespaces.
+func copiesOf(forecast *canary.Forecast) []Copies {
+	var shared, others []Copies
+	for _, source := range forecast.Sources() {
+		order := forecast.Across(source)
+		copies := Copies{Source: source.String(), Shared: forecast.Policy.Shares(source)}
+		copies.ReachWithout = countNamespaces(slices.Concat(order.First, order.Then))
+		copies.ReachWith = cmp.Or(countNamespaces(order.First), copies.ReachWithout)
+		for _, peer := range order.First {
+			copies.First, copies.Why = append(copies.First, peer.Qualified()), order.First[0].Why()
+		}
+		if copies.Shared {
+			shared = append(shared, copies)
+		} else if copies.ReachWithout > 1 && source.Kind != v1alpha1.SecretProviderClass {
+			others = append(others, copies)
+		}
+	}
+	slices.SortStableFunc(others, func(a, b Copies) int { return cmp.Compare(b.ReachWithout, a.ReachWithout) })
+	return append(shared, others...)
+}
+
+func countNamespaces(peers []canary.Peer) int {
+	namespaces := map[string]bool{}
+	for _, peer := range peers {
+		namespaces[peer.Namespace] = true
+	}
+	return len(namespaces)
+}
+
+// mostUnshared is how many sources the text names that are not in sharedSources.
+const mostUnshared = 5
+
+func (r Report) writeCopies(w *text.Writer) {
+	if len(r.Copies) > 0 {
+		w.Line("\nSources in several namespaces (compared by name, not by content)")
+	}
+	unshared := 0
+	for i, c := range r.Copies {
+		if !c.Shared {
+			unshared++
+		}
+		if unshared > mostUnshared {
+			w.Line("  and %d more, which -o json lists", len(r.Copies)-i)
+			return
+		}
+		c.write(w)
+	}
+}
+
+func (c Copies) write(w *text.Writer) {
+	if c.ReachWithout == 0 {
+		w.Line("  %s: Warning: it is in sharedSources, but no running workload of the policy consumes it; check its kind and name", c.Source)
+		return
+	}
+	w.Line("  %s: a bad change would reach %s without sharedSources, and %d with it",
+		c.Source, words.Count(c.ReachWithout, "namespace", "namespaces"), c.ReachWith)
+	switch {
+	case !c.Shared:
+		w.Line("    not shared: if these are copies, add %s to spec.restart.sharedSources, with spec.restart.canary: 1 or more",
+			strings.ToLower(c.Source))
+	case len(c.First) == 0:
+		w.Line("    Warning: no consumer in canaryNamespaces can go first, so each namespace would have its own canary")
+	default:
+		w.Line("    shared: first %s, because %s", words.Some(c.First), c.Why)
+	}
+}
