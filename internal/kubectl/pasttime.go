@@ -39,7 +39,7 @@ func (p *pastTime) before(now time.Time) (time.Time, error) {
 	case p.at.IsZero():
 		return now.Add(-time.Duration(p.ago)), nil
 	case p.at.After(now.Add(clockTolerance)):
-		return time.Time{}, fmt.Errorf("--changed-since %s is in the future: the cluster's time is %s; check the time zone", p.text, utc(now))
+		return time.Time{}, fmt.Errorf("--changed-since %s is in the future: the cluster's time is %s", p.text, utc(now))
 	default:
 		return p.at, nil
 	}
