@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Shows KICK at work on a real control plane of its own: installs it with Helm, changes one Secret, and
+# Shows KICK at work on a real control plane of its own: scans for old Pods, installs KICK with Helm, changes one Secret, and
 # proves that each workload that consumes it is restarted exactly once and the others not at all.
 # Leaves nothing running, however it ends; after a failure the logs stay.
 set -euo pipefail
@@ -28,6 +28,7 @@ fail() {
 }
 
 kubectl() { bin/testbed kubectl --dir "$dir" -- "$@"; }
+kick() { bin/kubectl-kick --kubeconfig "$dir/kubeconfig" --namespace "$namespace" "$@"; }
 helm() { bin/testbed helm --dir "$dir" -- "$@"; }
 
 finish() {
@@ -142,31 +143,44 @@ rolled_out() {
 }
 
 step "Building KICK (the first time takes some minutes)"
-make bin/manager bin/testbed
+make build bin/testbed
 
 step "Starting etcd, the Kubernetes control plane, simulated nodes and cert-manager (the first time, they are fetched and built)"
 bin/testbed up --dir "$dir" --cert-manager --image "ghcr.io/kick-dev/kick=$PWD/bin/manager"
+
+step "Creating a Deployment, a StatefulSet and a DaemonSet"
+kubectl create namespace "$namespace"
+kubectl apply --filename hack/demo/workloads.yaml
+rolled_out
+
+step "Without KICK: changing the Secret $secret, then kubectl kick scan"
+sleep 1 # Kubernetes has timestamps in whole seconds
+kubectl patch secret "$secret" --namespace "$namespace" --type merge --patch '{"stringData":{"password":"unnoticed"}}'
+if kick scan --exit-code; then fail "the scan has found no old Pod"; fi
 
 step "Installing KICK: helm install kick charts/kick"
 helm install kick charts/kick --namespace kick-system --create-namespace --wait --timeout 3m
 kubectl get pods --namespace kick-system
 
-step "Creating a Deployment, a StatefulSet and a DaemonSet, and a policy for them"
-kubectl create namespace "$namespace"
-kubectl apply --filename hack/demo/workloads.yaml --filename hack/demo/policy.yaml
-rolled_out
+step "Creating a policy. KICK restarts the old Pods: kubectl kick wait secret/$secret"
+kubectl apply --filename hack/demo/policy.yaml
 kubectl wait kickpolicy --all --namespace "$namespace" --for condition=Ready --timeout "${patience}s"
 until_true "KICK records the Secret" recorded
+kick wait "secret/$secret" --timeout "${patience}s"
+rolled_out
 until_true "no request waits or works" settled
 kubectl get kickpolicies --namespace "$namespace"
 
 before=$(counts)
 earlier=$(outcomes)
 
-step "Changing the Secret $secret, which ${consumers// / and } consume"
+step "With KICK: changing the Secret $secret, which ${consumers// / and } consume"
 kubectl patch secret "$secret" --namespace "$namespace" --type merge --patch '{"stringData":{"password":"after"}}'
 until_true "every request succeeds" all_restarted
 rolled_out
+
+step "With KICK: kubectl kick scan"
+kick scan --exit-code
 
 step "Counting revisions"
 sleep 3 # a second restart would be on its way by now

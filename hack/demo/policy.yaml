@@ -7,3 +7,5 @@ metadata:
 spec:
   discovery:
     workloadSelector: {}
+  restart:
+    minInterval: 0s # The demo changes the Secret twice within seconds.
