@@ -32,14 +32,15 @@ type options struct {
 	peer        string
 	environment map[string]string
 
-	// manager, against and chart are paths, absolute or relative to the working folder.
+	// manager, against, plugin and chart are paths, absolute or relative to the working folder.
 	manager string
 	against string
+	plugin  string
 	chart   string
 }
 
 func parseOptions(arguments []string) (options, error) {
-	o := options{chart: "../../charts/kick", environment: map[string]string{"GOMAXPROCS": "2"}}
+	o := options{chart: "../../charts/kick", plugin: "../../bin/kubectl-kick", environment: map[string]string{"GOMAXPROCS": "2"}}
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.Float64Var(&o.scale, "scale", 0.02,
 		"The size of the cluster, as a multiple of shape S: 200 namespaces, 2,300 Deployments, 10,000 Secrets and ConfigMaps.")

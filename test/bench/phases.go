@@ -17,6 +17,7 @@ type phase struct {
 
 var phases = []phase{
 	{name: "adoption", run: adoption},
+	{name: "scan", run: scanCluster},
 	{name: "restart", run: plainRestart},
 	{name: "standby", run: standby},
 	{name: "change", run: oneChange},
