@@ -76,7 +76,8 @@ func completing(p *plugin, list choices) cobra.CompletionFunc {
 		if !cmd.Flags().Changed("request-timeout") {
 			*p.flags.Timeout = completionTimeout
 		}
-		scanned := slices.DeleteFunc([]string{"configmap/", "pod/", "secret/"}, func(kind string) bool { return !strings.Contains(cmd.Use, kind) })
+		notTaken := func(kind string) bool { return !strings.Contains(cmd.Use, kind) }
+		scanned := slices.DeleteFunc([]string{"configmap/", "pod/", "secret/"}, notTaken)
 		words := list(cmd.Context(), prompt{plugin: p, before: before, word: word, several: takesSeveral(cmd), scanned: scanned})
 		words = slices.DeleteFunc(words, func(choice string) bool { return !strings.HasPrefix(choice, word) })
 		if len(words) > 0 && strings.HasSuffix(words[0], "/") {

@@ -18,8 +18,9 @@ func newExplain(p *plugin) *cobra.Command {
 			"its Pods carry them, the verdict, every link of the gate, and what KICK does next. It decides with the code that\n" +
 			"the controllers use, on what you may read, and says what it could not see. It changes nothing.\n\n" +
 			"For a Secret or ConfigMap it shows every Pod that uses it, and for a Pod every source. These forms need no KICK.",
-		Example: "  kubectl kick explain deployment/web -n shop\n  kubectl kick explain sts/orders -o json\n  kubectl kick explain secret/db",
-		Args:    cobra.RangeArgs(1, 2),
+		Example: "  kubectl kick explain deployment/web -n shop\n  kubectl kick explain sts/orders -o json\n" +
+			"  kubectl kick explain secret/db",
+		Args: cobra.RangeArgs(1, 2),
 		RunE: p.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
 			inspector, err := inspect.New(ctx, s.Cluster, key.Namespace)
 			if err != nil {

@@ -47,11 +47,11 @@ func parseQuery(command string, arguments []string) (query scan.Query, err error
 	case len(arguments) > 2, len(arguments) == 2 && !apart:
 		return query, fmt.Errorf("a Secret, ConfigMap or Pod has to be the only argument: run %s once for each", command)
 	case kind == string(v1alpha1.SecretProviderClass):
-		return query, fmt.Errorf("KICK checks CSI volumes by workload: run kubectl kick %s KIND/NAME for those that mount this class", command)
+		return query, fmt.Errorf("KICK checks CSI volumes by workload: run kubectl kick %s KIND/NAME for each that mounts it", command)
 	case name == "":
 		return query, fmt.Errorf("%q lacks the name: write %s/NAME", arguments[0], entry)
 	case len(validation.IsDNS1123Subdomain(name)) > 0:
-		return query, fmt.Errorf("%s is no valid name: write %s/NAME with the exact name, and -n for the namespace", deps.Quoted(name), entry)
+		return query, fmt.Errorf("%s is no valid name: write %s/NAME with the exact name, and use -n NAMESPACE", deps.Quoted(name), entry)
 	case kind == podKind:
 		return scan.Query{Pod: name}, nil
 	default:
@@ -74,7 +74,7 @@ func checkExists(query scan.Query, report *scan.Report) error {
 		}
 	}
 	if len(owners) > 0 {
-		return fmt.Errorf("%s was not found in %s, but the Pods of %s refer to it", query.Source.Entry(), report.Where(), words.Some(owners))
+		return fmt.Errorf("%s was not found in %s, but is used by %s", query.Source.Entry(), report.Where(), words.Some(owners))
 	}
 	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.Entry(), report.Where())
 }

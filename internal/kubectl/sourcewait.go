@@ -18,7 +18,7 @@ func (o waitOptions) source(arguments []string) (scan.Query, error) {
 	query, err := parseQuery("wait", arguments)
 	switch {
 	case query.Pod != "":
-		return query, errors.New("a Pod never gets a new environment: wait for its workload or its source, or use kubectl kick explain pod/NAME")
+		return query, errors.New("a Pod is never updated: wait for its workload or its source, or use kubectl kick explain pod/NAME")
 	case err == nil && o.selector != "":
 		return query, errors.New("a wait for a source covers every Pod: leave out -l")
 	default:
@@ -56,8 +56,8 @@ func waitForSource(ctx context.Context, s *session, options waitOptions, argumen
 		} else if missing != nil { // It may be on its way back, as with kubectl replace --force.
 			progress.pending = append(progress.pending, missing.Error())
 		}
-		if len(progress.pending) == 0 || len(progress.undated) > 0 {
-			return progress.conclude(s, name, report, options.strict)
+		if progress.over() {
+			return progress.conclude(s, name, report, options)
 		}
 		lines := append([]string{progress.counts(name)}, scan.Limited(progress.pending)...)
 		for _, line := range lines {
@@ -119,23 +119,29 @@ func progressOf(report *scan.Report, since time.Time) (p sourceProgress) {
 	return p
 }
 
+func (p sourceProgress) over() bool { return len(p.pending) == 0 || len(p.undated) > 0 }
+
 func (p sourceProgress) counts(name string) string {
 	return fmt.Sprintf("%s: %d of %s may have an old value", name, p.affected, words.Count(p.pods, "Pod", "Pods"))
 }
 
 // conclude ends the wait, and says what the result rests on.
-func (p sourceProgress) conclude(s *session, name string, report *scan.Report, strict bool) error {
+func (p sourceProgress) conclude(s *session, name string, report *scan.Report, options waitOptions) error {
 	switch {
 	case len(p.undated) > 0:
 		return listError("cannot check which Pods have an old value of "+name, p.undated)
-	case strict && len(p.assumed) > 0:
+	case options.strict && len(p.assumed) > 0:
 		return listError("some Pods may have an old value of "+name, p.assumed)
 	}
 	var copies []string
 	for _, source := range report.Sources {
 		copies = append(copies, fmt.Sprintf("%s in namespace %s: %s", name, source.Namespace, source.Age(report.Now)))
 	}
-	for _, line := range slices.Concat(scan.Limited(copies), report.Legend(), report.Notes, []string{scan.BlindSpots}, scan.Limited(p.assumed)) {
+	notes := slices.Concat(report.Legend(), report.Notes, []string{scan.BlindSpots})
+	if options.changedSince.String() == "" {
+		notes = append(notes, "If the value is copied from elsewhere, add --changed-since: a copy that is not updated yet looks fine.")
+	}
+	for _, line := range slices.Concat(scan.Limited(copies), notes, scan.Limited(p.assumed)) {
 		s.say("%s", line)
 	}
 	switch {

@@ -27,7 +27,8 @@ type checker struct {
 
 func (i *inventory) check() *Report {
 	c := checker{inventory: i, followed: map[source.Key]bool{}, histories: map[source.Key]*history{}}
-	report := &Report{Now: i.now.UTC(), Namespace: i.query.Namespace, Pods: i.pods, Sources: []Source{}, Unseen: i.unseen, Notes: i.remarks()}
+	report := &Report{Now: i.now.UTC(), Namespace: i.query.Namespace, Pods: i.pods, Sources: []Source{}, Unseen: i.unseen}
+	report.Notes = i.remarks()
 	for _, o := range i.owners {
 		for _, reference := range i.counted(o) {
 			c.followed[source.Key{Namespace: o.namespace, Source: reference.Source}] = true
@@ -66,7 +67,7 @@ func (i *inventory) remarks() []string {
 		notes = append(notes, "No KICK is in namespace "+i.KickNamespace+": if it is elsewhere, add --kick-namespace")
 	}
 	if i.csiPods > 0 {
-		notes = append(notes, "The CSI volumes of "+words.Count(i.csiPods, "Pod", "Pods")+" are not checked: use kubectl kick explain KIND/NAME")
+		notes = append(notes, "The CSI volumes of "+words.Count(i.csiPods, "Pod", "Pods")+" are not checked: explain their workloads")
 	}
 	return notes
 }
@@ -129,7 +130,8 @@ func (c *checker) review(o *owner) assess.Review {
 	w := o.workload
 	known := assess.Facts{
 		Namespace: o.namespace, Scope: o.scope, References: o.references, Observed: *facts.ObservedIn(readings), Live: true,
-		Stamp: w.Stamp(), CreatedAt: w.Object().GetCreationTimestamp().Time, Rollout: w.Rollout(), Snapshot: freshness.Snapshot{Pods: o.pods},
+		Stamp: w.Stamp(), CreatedAt: w.Object().GetCreationTimestamp().Time, Rollout: w.Rollout(),
+		Snapshot: freshness.Snapshot{Pods: o.pods},
 	}
 	if r, is := w.Object().(*workload.Rollout); is {
 		known.Rollout, known.Eviction = r.StateWith(o.whole, c.now), &argo.Eviction{Rollout: &r.Rollout, Pods: o.whole}
@@ -167,7 +169,8 @@ func (u *use) consumer() Consumer {
 	for n := range u.owner.pods {
 		pod := &u.owner.pods[n]
 		if slices.ContainsFunc(pod.Fetches, func(fetch deps.Reference) bool { return fetch.Source == u.reference.Source }) {
-			consumer.Pods = append(consumer.Pods, Pod{pod.Name, pod.ScheduledAt.UTC(), pod.Terminating(), u.finding(pod, lacking[pod.Name])})
+			finding := u.finding(pod, lacking[pod.Name])
+			consumer.Pods = append(consumer.Pods, Pod{pod.Name, pod.ScheduledAt.UTC(), pod.Terminating(), finding})
 		}
 	}
 	slices.SortFunc(consumer.Pods, func(a, b Pod) int { return cmp.Or(a.State.compare(b.State), cmp.Compare(a.Name, b.Name)) })

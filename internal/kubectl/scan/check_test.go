@@ -257,7 +257,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"a dry run":         {[]edit{managed, func(s *scene) { s.policy.Spec.DryRun = true }}, "nothing: its policy is a dry run", "kubectl kick explain deployment/web -n shop"},
 		"a pause":           {[]edit{managed, func(s *scene) { s.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
 		"an ignored source": {[]edit{managed, ignored}, "nothing: the source has the label kick.dev/ignore", "kubectl kick restart deployment/web -n shop"},
-		"a deleted source":  {[]edit{managed, deleted}, "nothing: the source is missing", "create secret/db again, or remove it from deployment/web"},
+		"a deleted source":  {[]edit{managed, deleted}, "nothing: the source is missing", "restore secret/db, or remove it from deployment/web"},
 		"a terminating Pod": {[]edit{terminating}, "the end of its terminating Pods", "kubectl kick wait secret/db -n shop"},
 		"Strimzi": {[]edit{ownedBy("core.strimzi.io/v1", "StrimziPodSet", "kafka")}, "nothing: its operator has to be asked",
 			"kubectl annotate --overwrite strimzipodset.core.strimzi.io/kafka -n shop strimzi.io/manual-rolling-update=true"},

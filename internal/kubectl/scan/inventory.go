@@ -88,7 +88,7 @@ func read(ctx context.Context, cluster *connection.Cluster, query Query) (_ *inv
 	for _, kind := range source.Kinds() {
 		if query.Source.Kind == "" || query.Source.Kind == kind {
 			read := func(ctx context.Context) error { return i.readSources(ctx, kind) }
-			parts = append(parts, part{read, fmt.Sprintf("%ss: you may not list them, and their metadata needs that permission", kind), &i.unseen})
+			parts = append(parts, part{read, string(kind) + "s: you may not list them, which even their metadata needs", &i.unseen})
 		}
 	}
 	failures := make([]error, len(parts))

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -115,7 +116,10 @@ func (i *inventory) ownerOf(pod *corev1.Pod) *owner {
 
 // fixedFetches returns the fetches for environments and subPaths, of the containers that last as long as the Pod.
 func fixedFetches(spec corev1.PodSpec) []deps.Reference {
-	sidecars := slices.DeleteFunc(slices.Clone(spec.InitContainers), func(c corev1.Container) bool { return c.RestartPolicy == nil })
+	ends := func(c corev1.Container) bool {
+		return ptr.Deref(c.RestartPolicy, "") != corev1.ContainerRestartPolicyAlways
+	}
+	sidecars := slices.DeleteFunc(slices.Clone(spec.InitContainers), ends)
 	spec.InitContainers, spec.Containers = nil, slices.Concat(sidecars, spec.Containers)
 	whole := func(mount corev1.VolumeMount) bool { return mount.SubPath == "" && mount.SubPathExpr == "" }
 	for i := range spec.Containers {

@@ -36,11 +36,11 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 	case !slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating }):
 		return Restart{Automatic: true, Summary: "the end of its terminating Pods"}
 	case u.history.Missing:
-		return Restart{Summary: "the source is missing", Remedy: "create " + u.reference.Entry() + " again, or remove it from " + o.String()}
+		return Restart{Summary: "the source is missing", Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.Entry(), o)}
 	case o.workload == nil:
 		return o.otherRestart()
 	case o.runsAs != "":
-		return Restart{Summary: "a restart would start a release of " + o.runsAs, Remedy: "scale " + o.String() + " to zero, or delete its Pods"}
+		return Restart{Summary: "a restart would start a release of " + o.runsAs, Remedy: "delete the Pods of " + o.String()}
 	case o.workload.Rollout().OnDelete:
 		return Restart{Summary: "its update strategy is OnDelete", Remedy: "delete the Pods of " + o.String()}
 	case !o.scope.Managed() || i.kickAbsent():
@@ -87,8 +87,8 @@ func (o *owner) otherRestart() Restart {
 	group, _, _ := strings.Cut(o.APIVersion, "/")
 	switch annotation := restartAnnotations[group+"/"+o.Kind]; {
 	case annotation != "" && len(validation.IsDNS1123Subdomain(o.Name)) == 0:
-		return Restart{Summary: "its operator has to be asked", Remedy: fmt.Sprintf("kubectl annotate --overwrite %s.%s/%s -n %s %s",
-			strings.ToLower(o.Kind), group, o.Name, o.namespace, annotation)}
+		target := fmt.Sprintf("%s.%s/%s -n %s", strings.ToLower(o.Kind), group, o.Name, o.namespace)
+		return Restart{Summary: "its operator has to be asked", Remedy: "kubectl annotate --overwrite " + target + " " + annotation}
 	case o.Kind == "Pod":
 		return Restart{Summary: "it has no controller", Remedy: "delete " + o.String() + " and create it again"}
 	case o.Kind == "Job":

@@ -123,7 +123,9 @@ func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report
 // sort puts the worst first, then goes by rank, and then puts first the source that has been old for longest.
 func (r *Report) sort() {
 	for _, source := range r.Sources {
-		slices.SortFunc(source.Consumers, func(a, b Consumer) int { return cmp.Or(a.State.compare(b.State), cmp.Compare(a.Owner, b.Owner)) })
+		slices.SortFunc(source.Consumers, func(a, b Consumer) int {
+			return cmp.Or(a.State.compare(b.State), cmp.Compare(a.Owner, b.Owner))
+		})
 	}
 	slices.SortFunc(r.Sources, func(a, b Source) int {
 		return cmp.Or(a.State.compare(b.State), a.rank()-b.rank(), a.Time().Compare(b.Time()),

@@ -6,7 +6,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -43,7 +42,8 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 			}
 			rows = append(rows, []string{
 				source.Namespace, source.Entry(), source.Age(r.Now), c.Owner, fmt.Sprintf("%d/%d", len(c.Affected()), len(c.Pods)),
-				string(c.State), c.Restart.short(), timestamp(source.Time()), c.Why, words.Some(c.Affected()), cmp.Or(c.Restart.Remedy, "-"),
+				string(c.State), c.Restart.short(),
+				timestamp(source.Time()), c.Why, words.Some(c.Affected()), cmp.Or(c.Restart.Remedy, "-"),
 			})
 		}
 	}
@@ -91,7 +91,11 @@ func (r *Report) summary(stale int) string {
 func (r *Report) WriteDetails(out io.Writer) error {
 	w := text.NewWriter(out)
 	for _, source := range r.Sources {
-		w.Line("%s in %s: %s", source.Entry(), source.Namespace, strings.TrimSuffix(source.Age(r.Now)+", at "+timestamp(source.Time()), ", at -"))
+		last := source.Age(r.Now)
+		if at := source.Time(); !at.IsZero() {
+			last += ", at " + timestamp(at)
+		}
+		w.Line("%s in %s: %s", source.Entry(), source.Namespace, last)
 		if len(source.Consumers) == 0 {
 			w.Line("  No running Pod refers to it.")
 		}
@@ -128,7 +132,7 @@ func (r *Report) Legend() (lines []string) {
 		lines = append(lines, `"changed" is exact: KICK saw the content change`)
 	}
 	if slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.WrittenAt.IsZero() }) {
-		lines = append(lines, `"written" comes from managedFields: that write may have changed no value, and the removal of a key has no timestamp`)
+		lines = append(lines, `"written" comes from managedFields: the write may have changed no value, and removing a key has no timestamp`)
 	}
 	return lines
 }
