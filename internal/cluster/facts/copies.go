@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -46,8 +48,11 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name d
 			continue
 		}
 		if found.Supplies {
-			var err error
-			if found.Consumers, err = g.consumersOfCopy(ctx, key, copies.Policy, requests); err != nil {
+			err := g.awaitReadOfCopy(ctx, key, found.Record)
+			if err == nil {
+				found.Consumers, err = g.consumersOfCopy(ctx, key, copies.Policy, requests)
+			}
+			if err != nil {
 				return err
 			}
 		}
@@ -59,6 +64,20 @@ func (g *Gathering) addCopies(ctx context.Context, copies *canary.Copies, name d
 		return workload.ErrMoved // The cache does not show the namespace yet, or the source was just deleted.
 	}
 	return nil
+}
+
+// awaitReadOfCopy returns ErrMoved if a copy with the workload's content was written after KICK read it. A crashing canary reads a
+// correction by itself, and would seem to have passed with the content on record.
+func (g *Gathering) awaitReadOfCopy(ctx context.Context, key source.Key, record *observation.Record) error {
+	own := g.Scopes.Records.Get(source.Key{Namespace: g.Facts.Namespace, Source: key.Source})
+	if key.Namespace == g.Facts.Namespace || own == nil || !bytes.Equal(own.Fingerprint, record.Fingerprint) {
+		return nil
+	}
+	metadata, err := g.Scopes.Sources.Metadata(ctx, key)
+	if metadata != nil && g.Notes.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
+		return workload.ErrMoved
+	}
+	return err
 }
 
 // consumersOfCopy returns the consumers that are under a policy. A workload that only its namespace has brought in proves nothing to it.

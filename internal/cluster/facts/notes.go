@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
-	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
@@ -23,7 +23,7 @@ type Notes struct {
 	kept       *keptPods
 	// checked are the changes that the Pods were found to have.
 	checked freshness.Changes
-	unread  map[deps.Source]unread
+	unread  map[source.Key]unread
 }
 
 // unread is the version of a source that a decision met before KICK had read it.
@@ -34,7 +34,7 @@ type unread struct {
 
 // awaitsRead reports whether a restart has to wait until a source is read. It waits only for the first unread version that it meets.
 // A source that is written all the time would otherwise hold it back for ever.
-func (n *Notes) awaitsRead(name deps.Source, shown, recorded string, now time.Time) bool {
+func (n *Notes) awaitsRead(name source.Key, shown, recorded string, now time.Time) bool {
 	if shown == recorded {
 		delete(n.unread, name)
 		return false
@@ -44,7 +44,7 @@ func (n *Notes) awaitsRead(name deps.Source, shown, recorded string, now time.Ti
 		return err != nil || order < 0
 	}
 	if n.unread == nil {
-		n.unread = map[deps.Source]unread{}
+		n.unread = map[source.Key]unread{}
 	}
 	n.unread[name] = unread{version: shown, met: now}
 	return true

@@ -7,6 +7,7 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/deps"
 )
 
@@ -30,11 +31,11 @@ func TestARestartWaitsForTheVersionThatItMetFirst(t *testing.T) {
 			db := deps.Source{Kind: v1alpha1.Secret, Name: "db"}
 			for i, look := range looks {
 				clock.Step(look.after)
-				if got := notes.awaitsRead(db, look.shown, look.recorded, clock.Now()); got != look.waits {
+				if got := notes.awaitsRead(source.Key{Source: db}, look.shown, look.recorded, clock.Now()); got != look.waits {
 					t.Errorf("look %d: it waits: %t", i+1, got)
 				}
 			}
-			if !notes.awaitsRead(deps.Source{Name: "other"}, "100", "99", clock.Now()) {
+			if !notes.awaitsRead(source.Key{Namespace: "other", Source: db}, "100", "99", clock.Now()) {
 				t.Error("the restart does not wait for another source")
 			}
 		})

@@ -60,7 +60,8 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 		g.keepCause(name)
 		return
 	}
-	if g.Notes.awaitsRead(name, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
+	key := source.Key{Namespace: g.Workload.Key.Namespace, Source: name}
+	if g.Notes.awaitsRead(key, metadata.ResourceVersion, record.ResourceVersion, g.Now()) {
 		observed.Unread = append(observed.Unread, fmt.Sprintf("the %s %s", name.Kind, name.Name))
 	}
 	if record.Emptied && reference.Required {

@@ -64,7 +64,7 @@ func (s *subject) soakingPods() (pods []freshness.Pod) {
 	}
 	slices.SortStableFunc(pods, func(a, b freshness.Pod) int { return a.SteadySince.Compare(b.SteadySince) })
 	if before := s.Restart.Before; before != nil {
-		return pods[:min(len(pods), int(before.Replicas))]
+		return pods[:min(len(pods), max(1, int(before.Replicas)))]
 	}
 	return pods
 }
@@ -86,7 +86,8 @@ func ownSoak(s *subject) Assessment {
 	if record := s.Progress.Record; record != nil {
 		lastStep = instant.Latest(lastStep, record.MadeAt.Time)
 	}
-	if deadline := lastStep.Add(s.facts.Scope.RolloutDeadline() + s.facts.Scope.CanarySoak()); unsteady && s.now.After(deadline) {
+	deadline := lastStep.Add(s.facts.Scope.RolloutDeadline() + s.facts.Scope.CanarySoak())
+	if unsteady && !s.Rollout.Paused && s.now.After(deadline) {
 		return stuck(s)
 	}
 	return a

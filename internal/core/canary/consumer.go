@@ -122,6 +122,8 @@ func (c *Consumer) tryOf(change freshness.Changes) *try {
 		}
 	}
 	switch inHistory := len(status.History) > 0 && status.CurrentRollout.Draft == nil; {
+	case c.stamped() && inHistory && c.servedByChance(&status.History[0]):
+		return nil
 	case c.stamped() && inHistory: // A record names only some of its sources.
 		return tryIn(status.History[:1])
 	case c.stamped():
@@ -132,6 +134,12 @@ func (c *Consumer) tryOf(change freshness.Changes) *try {
 	default:
 		return nil
 	}
+}
+
+// servedByChance reports whether a restart that does not name a change is no proof of it. The new Pods have that change only because they
+// started after it, so they may not have soaked.
+func (c *Consumer) servedByChance(record *v1alpha1.RestartRecord) bool {
+	return record.Served && record.SourcesOmitted == 0 && c.Scope.CanarySoak() > 0
 }
 
 // stillCrashes reports whether the consumer is down since a restart for an earlier change of the source. It needs no other restart,

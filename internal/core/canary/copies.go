@@ -10,6 +10,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // Elsewhere stands for a canary that a request must not name.
@@ -43,17 +44,35 @@ func (c Copies) trial(self ID, source deps.Source, at time.Time, q Question) Tri
 	// Content that returns gets a new try, and waits for no slower copy: it is usually a rollback.
 	_, returned := c.Own.Record.LastHad(c.Own.Record.Fingerprint)
 	if !returned {
-		trial.Peers = append(trial.Peers, c.formerTries(q)...)
+		trial.Peers = append(trial.Peers, c.formerTries(source, q)...)
 	}
 	// Content that only one namespace has is that namespace's own change. A workload that is down has nothing to lose.
 	untried := trial.Outsider && !slices.ContainsFunc(trial.Peers, func(p Peer) bool { return p.State != Aside })
 	if isCopied := len(c.withOwnContent()) > 1; untried && isCopied && q.Available && !returned {
 		trial.Peers = c.behind()
 	}
+	followers := c.followersOf(self)
 	for i := range trial.Peers {
-		trial.Peers[i].Designated = c.Policy.RestrictsCanaries()
+		peer := &trial.Peers[i]
+		peer.Designated = c.Policy.RestrictsCanaries()
+		peer.Labelled = peer.Labelled && !slices.Contains(followers, peer.ID)
 	}
 	return trial
+}
+
+// followersOf lists the workloads of other namespaces that wait for one as their canary. Their labels do not count against it, or it
+// could never try a correction: a labelled workload whose copy came late would wait for it, and it for that workload.
+func (c Copies) followersOf(self ID) (followers []ID) {
+	i := slices.IndexFunc(c.Own.Consumers, func(own Consumer) bool { return own.ID == self })
+	for _, other := range c.All {
+		for _, consumer := range other.Consumers {
+			blocked := consumer.stage() == stored.Blocked && consumer.Request.Status.Gate != nil
+			if i >= 0 && blocked && consumer.Request.Status.Gate.CanaryUID == c.Own.Consumers[i].UID {
+				followers = append(followers, consumer.ID)
+			}
+		}
+	}
+	return followers
 }
 
 func (c Copies) withOwnContent() []Copy {
@@ -78,7 +97,7 @@ func (c Copies) candidates(at time.Time) (found []candidate) {
 
 // formerTries lists the workloads that tried the content before their copy changed again. A correction may reach the canary's copy an hour
 // before the others, and must not release the bad content that those still have.
-func (c Copies) formerTries(q Question) (peers []Peer) {
+func (c Copies) formerTries(source deps.Source, q Question) (peers []Peer) {
 	for _, other := range c.All {
 		span, had := other.Record.LastHad(c.Own.Record.Fingerprint)
 		if !had || bytes.Equal(other.Record.Fingerprint, c.Own.Record.Fingerprint) {
@@ -87,7 +106,7 @@ func (c Copies) formerTries(q Question) (peers []Peer) {
 		for i := range other.Consumers {
 			consumer := &other.Consumers[i]
 			if consumer.Labelled || other.Record.Keys.ReadAt(consumer.Reference, span.Since) {
-				peers = append(peers, consumer.triedWithin(span, q))
+				peers = append(peers, consumer.triedWithin(span, source, q))
 			}
 		}
 	}
@@ -95,16 +114,21 @@ func (c Copies) formerTries(q Question) (peers []Peer) {
 }
 
 // triedWithin says what became of the consumer's restarts during a time. A restart that ended later may have been fixed by the next content.
-func (c *Consumer) triedWithin(span observation.Span, q Question) Peer {
+func (c *Consumer) triedWithin(span observation.Span, source deps.Source, q Question) Peer {
 	peer := c.in(Aside)
 	if c.Request == nil {
 		return peer
 	}
 	for _, record := range slices.Backward(c.Request.Status.History) {
-		if record.StartedAt.Time.Before(span.Since) || !record.StartedAt.Time.Before(span.Until) {
+		// The ends of the span come from the API server's clock, in whole seconds, so a quick restart may seem to lie outside.
+		began := record.StartedAt.Time
+		within := !began.Before(span.Since) && began.Before(span.Until)
+		named := stored.Changes(record.Sources)[source].Equal(span.Since)
+		byChance := peer.State == Aside && c.servedByChance(&record)
+		if counts := within && !byChance; !named && !counts {
 			continue
 		}
-		peer.State, peer.TriedAt = Failed, cmp.Or(peer.TriedAt, record.StartedAt.Time)
+		peer.State, peer.TriedAt = Failed, cmp.Or(peer.TriedAt, began)
 		passed := record.Served && record.EndedAt.Time.Before(span.Until)
 		if passed || q.waives(c.Request) {
 			peer.State = Passed

@@ -181,7 +181,7 @@ func (m Move) result(after stored.Stage) string {
 		return v1alpha1.ReasonStampRemoved
 	case a.Stamp != assess.OnTemplate, a.Situation == assess.Overtaking:
 		return v1alpha1.ResultSuperseded
-	case a.Rollout.Complete:
+	case a.Rollout.Complete && !a.Soak.Pending():
 		return v1alpha1.ReasonSucceeded
 	case a.Rollout.Failed:
 		return v1alpha1.ReasonRolloutFailed

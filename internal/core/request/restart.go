@@ -130,8 +130,11 @@ func (r restart) stamp(place canary.Verdict) Step {
 }
 
 // mayBeCanary reports whether other workloads may follow this restart. That includes a restart that no canary has gone before, because
-// of an override or a label.
+// of an override or a label, and one that replaces a canary's restart before the end of its soak.
 func (r restart) mayBeCanary(place canary.Verdict) bool {
+	if r.Restart != nil && r.Restart.Soaking {
+		return true
+	}
 	takesPart := r.facts.Scope.Canaries() > 0 || r.facts.Labelled
 	bringsSource := len(r.Brings.Without(freshness.Coverage{Changes: stored.Wish(r.facts.Manual)})) > 0
 	if r.facts.Peers == nil || len(place.Awaited) > 0 {
