@@ -34,7 +34,7 @@ func (w *workload) rollout(meta metav1.ObjectMeta) *workloads.Rollout {
 
 // describeSet adds what the ReplicaSet of a Rollout has.
 func (w *workload) describeSet(set *appsv1.ReplicaSet, r *revision) {
-	set.Namespace, set.Labels = namespace, map[string]string{argo.HashLabel: r.name}
+	set.Namespace, set.Labels = w.key.namespace(), map[string]string{argo.HashLabel: r.name}
 	set.Spec.Replicas = new(r.wanted)
 	set.Status = appsv1.ReplicaSetStatus{Replicas: r.wanted, ReadyReplicas: r.ready, AvailableReplicas: r.ready}
 }
@@ -61,9 +61,11 @@ func (c cachedRollouts) Get(_ context.Context, key workloads.Key) (*workloads.Ro
 	return found, nil
 }
 
-func (c cachedRollouts) In(context.Context, string) (all []*workloads.Rollout, _ error) {
+func (c cachedRollouts) In(_ context.Context, in string) (all []*workloads.Rollout, _ error) {
 	for _, object := range c.cache.all(string(v1alpha1.ArgoRollout)) {
-		all = append(all, object.(*workloads.Rollout))
+		if in == "" || in == object.GetNamespace() {
+			all = append(all, object.(*workloads.Rollout))
+		}
 	}
 	return all, nil
 }

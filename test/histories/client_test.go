@@ -44,7 +44,7 @@ type reader struct{ m *manager }
 
 func (r reader) Get(ctx context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
 	return r.m.send(r.m.beforeRead, func() error {
-		r.m.c.judge.reads(r.m, address{kindOf(target), key.Name})
+		r.m.c.judge.reads(r.m, addressIn(kindOf(target), key))
 		return r.m.c.Get(ctx, key, target)
 	})
 }

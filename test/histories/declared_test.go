@@ -30,11 +30,11 @@ func (c *cluster) readFromAPI(k *container) []reading {
 
 // uses lists what new Pods of the workload read, as its templates and its annotation say.
 func (w *workload) uses() uses {
-	all := shapes[w.spec.id.shape].uses
+	all := w.shapeOf(w.spec.id).uses
 	if running := w.running(); len(running) > 0 {
 		all = nil
 		for _, r := range running {
-			all = append(all, shapes[r.id.shape].uses...)
+			all = append(all, w.shapeOf(r.id).uses...)
 		}
 	}
 	if w.spec.declared == (deps.Source{}) {

@@ -112,7 +112,10 @@ func (m *team) leave(t *rapid.T) func() {
 
 // kill ends the manager at one of its next writes. Its successor takes over within seconds.
 func (m *team) kill(t *rapid.T) func() {
-	writes, down, latency := rapid.IntRange(1, 5).Draw(t, "writes"), millis(t, "down", 0, 3000, 17000), drawPromptLatency(t)
+	return m.killAt(rapid.IntRange(1, 5).Draw(t, "writes"), millis(t, "down", 0, 3000, 17000), drawPromptLatency(t))
+}
+
+func (m *machine) killAt(writes int, down, latency time.Duration) func() {
 	return func() {
 		for _, victim := range m.c.managers {
 			victim.beforeWrite = atCall(writes, func() {

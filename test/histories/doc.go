@@ -6,6 +6,7 @@
 //
 //	agenda      virtual time
 //	server      the API server: stored objects, versions, watches
+//	namespaces  the names of what lies in other namespaces than the first
 //	sources     Secrets and ConfigMaps, with all their past content
 //	workload    workloads; rolling has their controllers, progress their status, objects their API form
 //	argo        the controller of Argo Rollouts, with releases and evictions; argoobjects has their API form
@@ -28,6 +29,7 @@
 //	trust       says what the Pods count as having under adoption: Trust
 //	outcome     checks every decision; explain compares it with what the plugin shows
 //	stamping    checks every stamp; need and exempt say whether a Pod called for it
+//	tries       checks that a follower waits until the Pods of its canaries have lasted; sharing has the rules for copies
 //	evictions   checks that a Rollout can be restarted
 //	claims      checks that every Pod carries a change when KICK says so, and afterwards
 //	failures    checks every failure by its reason
@@ -41,6 +43,7 @@
 //	promises    a story for each promise
 //	node        stories that were seen on a real node
 //	canaries    stories of canaries; clustercanaries has those under a cluster policy
+//	corrections stories of a shared canary whose bad content is corrected
 //	adoption    stories of adoption: Trust
 //	releases    stories of Argo Rollouts
 //	impasses    stories of rollouts that need a person
@@ -49,6 +52,7 @@
 //	random      random histories, made of actions, wishes and mishaps; settle ends them
 //	word        random histories under cluster policies, which nothing in the namespace lifts; redirects has their guard
 //	together    random histories of workloads that share a canary or a budget
+//	copies      random histories of a Secret that is copied between namespaces, with one canary for all
 //	deploys     random histories of deploys, typos, renewals and autoscalers under the default policy
 //
 // `make soak-model` runs many more histories. The flags -rapid.checks, -rapid.steps and -rapid.seed set how many, how long and which.

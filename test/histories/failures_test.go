@@ -60,7 +60,7 @@ func (j *judge) againstDeadline(d *decision) string {
 	switch {
 	case d.kicks.value == "" || d.spec.id.stamp != d.kicks.value:
 		return "the rollout is not KICK's"
-	case d.atRest || d.spec.paused || d.spec.onDelete:
+	case d.atRest && !d.unsteady(), d.spec.paused || d.spec.onDelete:
 		return "no rollout is under way"
 	case d.kicks.writtenAt.After(recent):
 		return "it was stamped only " + j.c.now.Sub(d.kicks.writtenAt).String() + " ago"
@@ -71,6 +71,13 @@ func (j *judge) againstDeadline(d *decision) string {
 	default:
 		return ""
 	}
+}
+
+// unsteady reports whether a container has restarted, and its Pod has not stayed ready for the soak since.
+func (d *decision) unsteady() bool {
+	return d.rules.soak() > 0 && slices.ContainsFunc(d.w.live(), func(p *pod) bool {
+		return !p.steadyFor(d.rules.soak()+2*tolerance) && slices.ContainsFunc(p.containers, func(k *container) bool { return k.restarts > 0 })
+	})
 }
 
 // againstRollback says why a restart may not count as rolled back, empty if it may.

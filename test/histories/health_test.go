@@ -17,11 +17,15 @@ const (
 	flawless flaw = ""
 	crashes  flaw = "-crashes"
 	unready  flaw = "-unready"
+	// exits lets a container get ready before it crashes.
+	exits flaw = "-exits"
 )
 
 const (
 	// parsing is how long a container runs before it crashes on bad content.
 	parsing = 300 * time.Millisecond
+	// lifetime is how long it runs before it exits.
+	lifetime = 8 * time.Second
 	// longestBackOff is where the kubelet stops doubling its pause.
 	longestBackOff = 5 * time.Minute
 	// reconnect is how often a client tries its server.
@@ -38,7 +42,9 @@ func (f flaw) in(data map[string]string) bool {
 }
 
 // flawed reports whether containers cannot work with some content.
-func flawed(data map[string]string) bool { return crashes.in(data) || unready.in(data) }
+func flawed(data map[string]string) bool {
+	return crashes.in(data) || unready.in(data) || exits.in(data)
+}
 
 // hasRead reports whether the container has started on a value with a flaw.
 func (k *container) hasRead(f flaw) bool {
@@ -47,11 +53,14 @@ func (k *container) hasRead(f flaw) bool {
 
 // parse lets a container that has just started crash on bad content. Each further run reads the sources again.
 func (p *pod) parse(k *container) {
-	if !k.hasRead(crashes) {
+	runs := parsing
+	if k.hasRead(exits) {
+		runs = lifetime
+	} else if !k.hasRead(crashes) {
 		return
 	}
 	restarts := k.restarts
-	p.after(parsing, func() {
+	p.after(runs, func() {
 		if k.restarts != restarts {
 			return
 		}
@@ -83,7 +92,7 @@ func (p *pod) misconfigured() bool {
 func (p *pod) password() string {
 	for _, k := range p.containers {
 		for _, r := range k.reads {
-			if r.use.source == db && r.use.way != byAPI {
+			if r.use.source == p.w.own(db) && r.use.way != byAPI {
 				return r.data["a"]
 			}
 		}

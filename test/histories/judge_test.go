@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -35,6 +36,8 @@ type judge struct {
 	onRecord map[string]bool
 	// canaries holds the first workload to be stamped with each change. It is nil in histories that do not check canaries.
 	canaries map[int64]*workload
+	// trials is nil in those histories too.
+	trials *trials
 	// events holds the reason of each event.
 	events []string
 	// tale is what has happened, and failure the first broken promise.
@@ -111,7 +114,7 @@ func (j *judge) stored(m *manager, object client.Object) {
 		if addressOf(object) != requestAddress(key) {
 			j.fail("I4: %s gets a second request, %s", key, object.Name)
 		}
-		if w := j.c.workloads[key]; w != nil && rulesFor(m.cache, w.labels).trust() {
+		if w := j.c.workloads[key]; w != nil && rulesFor(m.cache, w.key, w.labels).trust() {
 			w.bornFresh = false // The request records the adoption, also without a change.
 		}
 		if w := j.c.workloads[key]; w != nil && w.uid == target.UID && w.bornFresh {
@@ -119,6 +122,7 @@ func (j *judge) stored(m *manager, object client.Object) {
 		}
 		if w := j.c.workloads[key]; w != nil {
 			w.follow(object)
+			j.trials.noteSuccess(w, &object.Status)
 			w.noteAdoption(object, m.decisions[key])
 		}
 		if current := object.Status.CurrentRollout; current != nil {
@@ -139,10 +143,14 @@ func (j *judge) deletes(m *manager, w *workload) {
 }
 
 // Eventf implements events.EventRecorder.
-func (j *judge) Eventf(_, _ runtime.Object, _, reason, _, note string, args ...any) {
+func (j *judge) Eventf(about, _ runtime.Object, _, reason, _, note string, args ...any) {
 	j.events = append(j.events, reason)
-	if text := fmt.Sprintf(note, args...); strings.Contains(text, contentMark) {
+	text := fmt.Sprintf(note, args...)
+	if strings.Contains(text, contentMark) {
 		j.fail("I7: an event shows content of a source: %s", text)
+	}
+	if j.sharesCopies() {
+		j.tellsNothingOfOthers(must(meta.Accessor(about)).GetNamespace(), text)
 	}
 }
 

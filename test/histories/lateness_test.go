@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // An omission leaves no event behind, so the judge audits the cluster as time passes. It asks since when a step has been due, by the truth
@@ -61,8 +62,8 @@ func (j *judge) due(w *workload, calm time.Time, lacks func(comparison) bool) (s
 	open := r != nil && !r.Status.Phase.Terminal()
 	owed := j.owed(w, v, lacks)
 	switch {
-	case open && v.atRest && !j.anyOlder(w, v):
-		return "the end of its request, since all old Pods are gone,", calm
+	case open && v.atRest && !j.anyOlder(w, v) && !j.c.lostCause(w, r):
+		return "the end of its request, since all old Pods are gone,", latest(calm, w.soakEnd(v.rules))
 	case open && rollsOut(&r.Status) && !v.atRest:
 		return "a failure, since its rollout is stuck,", w.stuckAt(calm, v.rules)
 	case v.adoption != nil && !w.adopted():
@@ -78,9 +79,15 @@ func (j *judge) due(w *workload, calm time.Time, lacks func(comparison) bool) (s
 		return "a request, since " + owed.words + ",", calm
 	}
 	if since, permitted := j.permittedSince(w, v, owed, calm); permitted && j.unopposed(w, v) {
-		return "a stamp, since " + owed.words + ",", latest(since, j.othersCalm(v))
+		return "a stamp, since " + owed.words + ",", latest(since, j.othersCalm(w, v))
 	}
 	return "", calm
+}
+
+// lostCause reports whether a request waits with the change of a required source that was deleted since. Its Pods are still stale.
+func (c *cluster) lostCause(w *workload, r *v1alpha1.KickRequest) bool {
+	causes := stored.Changes(r.Status.Causes)
+	return slices.ContainsFunc(w.uses(), func(u use) bool { return u.required() && c.sources[u.source] == nil && !causes[u.source].IsZero() })
 }
 
 // debt is what the staying Pods of a workload lack.

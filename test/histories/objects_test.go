@@ -29,7 +29,7 @@ func (w *workload) selector() *metav1.LabelSelector {
 // object is the workload as the API server returns it.
 func (w *workload) object() client.Object {
 	meta := metav1.ObjectMeta{
-		Namespace: namespace, Name: w.key.name, UID: w.uid, Generation: w.generation, Labels: w.labels,
+		Namespace: w.key.namespace(), Name: w.key.name, UID: w.uid, Generation: w.generation, Labels: w.labels,
 		CreationTimestamp: inSeconds(w.created),
 	}
 	if w.redirected != "" {

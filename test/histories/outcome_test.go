@@ -48,6 +48,7 @@ func (j *judge) decided(m *manager, made restarts.Decision) {
 	case after.Terminal() && after != before:
 		j.ended(d)
 	}
+	j.waitsRightly(d)
 	j.repeatable(d)
 	j.explained(d)
 }
@@ -137,6 +138,9 @@ func (j *judge) ended(d *decision) {
 		d.w.wish = nil
 	case d.Step.Status.Phase == v1alpha1.PhaseFailed:
 		j.failed(d, reason)
+	case reason == v1alpha1.ReasonSucceeded:
+		j.soaked(d)
+		j.claimed(d)
 	default:
 		j.claimed(d)
 	}

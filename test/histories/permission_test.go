@@ -35,6 +35,7 @@ func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (
 	default:
 		since = w.stuckAt(calm, v.rules)
 	}
+	since = latest(since, w.soakEnd(v.rules))
 	if len(binding) > 0 {
 		since = latest(since, binding.openSince(c.now, since))
 	}
@@ -96,7 +97,10 @@ func (j *judge) unopposed(w *workload, v view) bool {
 	if !j.c.shared(v.rules) {
 		return true
 	}
-	return (v.atRest || !j.c.budgeted) && !slices.ContainsFunc(j.c.sortedWorkloads(), func(other *workload) bool {
+	if j.mayAwaitCopy(w) {
+		return false
+	}
+	return (v.atRest || !j.c.budgeted) && !slices.ContainsFunc(j.rivals(w), func(other *workload) bool {
 		if other == w {
 			return false
 		}
@@ -106,12 +110,15 @@ func (j *judge) unopposed(w *workload, v view) bool {
 }
 
 // othersCalm is when KICK knows of the last event of the workloads that a restart may have waited for.
-func (j *judge) othersCalm(v view) time.Time {
+func (j *judge) othersCalm(w *workload, v view) time.Time {
 	var calm time.Time
 	if j.c.shared(v.rules) {
-		for _, other := range j.c.workloads {
-			calm = latest(calm, other.movedAt, other.stirredAt)
+		for _, other := range j.rivals(w) {
+			calm = latest(calm, other.movedAt, other.stirredAt, other.soakEnd(j.c.truth(other).rules))
 		}
+	}
+	if j.sharesCopies() {
+		calm = latest(calm, j.c.calmSince.Add(copiesRecheck))
 	}
 	if j.c.budgeted {
 		return calm.Add(time.Minute) // KICK lists the Pods under a budget once a minute.

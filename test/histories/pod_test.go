@@ -72,7 +72,7 @@ type reading struct {
 	content
 }
 
-func (p *pod) shape() shape { return shapes[p.revision.id.shape] }
+func (p *pod) shape() shape { return p.w.shapeOf(p.revision.id) }
 
 // after runs an event later, unless the Pod is deleted by then.
 func (p *pod) after(d time.Duration, do func()) {
@@ -106,6 +106,7 @@ func (w *workload) deletePod(p *pod) {
 	if p.deleted {
 		return
 	}
+	w.c.judge.trials.noteLasting(w)
 	p.deleted, p.deletedAt, p.ready = true, w.c.now, false
 	p.stir()
 	w.c.judge.tell("%s: Pod %s is deleted", w.key, p.name)
@@ -148,6 +149,7 @@ func (p *pod) consumes(t target) bool { return t.declared || len(p.shape().usesO
 // setReady changes the readiness, which reaches the API server also during a sync.
 func (p *pod) setReady(ready bool) {
 	if p.ready != ready {
+		p.w.c.judge.trials.noteLasting(p.w)
 		p.ready, p.readyAt = ready, p.w.c.now
 		p.stir()
 		p.w.resync()

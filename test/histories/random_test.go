@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -25,6 +26,7 @@ func TestMain(m *testing.M) {
 	for name, value := range defaults {
 		must(name, flag.Set(name, value))
 	}
+	debug.SetGCPercent(800) // The heap is small, so the default collects all the time.
 	os.Exit(m.Run())
 }
 
@@ -158,7 +160,7 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 		one := int32(1)
 		p.Restart.MaxConcurrent = &one
 	}
-	p.Restart.Canary = oneOf[int32](t, "canaries", 0, 0, 0, 1, 2)
+	p.Restart.Canary, p.Restart.CanarySoak = oneOf[int32](t, "canaries", 0, 0, 0, 1, 2), drawSoak(t)
 	return p
 }
 

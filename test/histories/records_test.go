@@ -31,11 +31,14 @@ type sighting struct {
 	mayWitness, witnesses bool
 }
 
-func sourceKey(name deps.Source) sources.Key { return sources.Key{Namespace: namespace, Source: name} }
+func sourceKey(name deps.Source) sources.Key {
+	local, in := split(name.Name)
+	return sources.Key{Namespace: in, Source: deps.Source{Kind: name.Kind, Name: local}}
+}
 
 // records returns the ledger as the API server stores it.
 func (c *cluster) records() facts.Records {
-	return must(ledger.Read(silent, c, kickNamespace, namespace))
+	return must(ledger.Read(silent, c, kickNamespace, ""))
 }
 
 // reads takes note if a manager reads a source.
@@ -82,9 +85,9 @@ func (j *judge) datingsOf(name deps.Source, change int) []sighting {
 
 // recorded checks the records that a manager has made of its last reads.
 func (j *judge) recorded(m *manager, records facts.Records) {
-	for _, name := range allSources {
-		s, read := m.sightings[name]
-		if record := records.Get(sourceKey(name)); read && record != nil && record.ResourceVersion == s.resourceVersion {
+	for _, name := range slices.SortedFunc(maps.Keys(m.sightings), byName) {
+		s := m.sightings[name]
+		if record := records.Get(sourceKey(name)); record != nil && record.ResourceVersion == s.resourceVersion {
 			j.tell("%s: change %d of %s is dated %s", m, j.c.contentAt[s.resourceVersion], name, record.ChangedAt.UTC().Format(clockFormat))
 			j.dated(s, record.ChangedAt)
 		}

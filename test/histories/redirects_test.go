@@ -40,7 +40,7 @@ func (m *machine) rolloutRestart(t *rapid.T, met map[string]bool) func() {
 func (c *cluster) guardingFreeze(w *workload) string {
 	for _, p := range clusterRules(c.objects, w.labels) {
 		strict := p.Spec.Guard == v1alpha1.GuardEnforce || p.Spec.Guard == v1alpha1.GuardRedirect
-		if strict && !p.Spec.DryRun && frozenBy(p, c.now) && len(managersOf(c.objects, w.labels)) > 0 {
+		if strict && !p.Spec.DryRun && frozenBy(p, c.now) && len(managersOf(c.objects, w.key, w.labels)) > 0 {
 			return p.Name
 		}
 	}

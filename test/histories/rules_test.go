@@ -51,8 +51,8 @@ func matches(selector *metav1.LabelSelector, labels map[string]string) bool {
 }
 
 // rulesFor adds the word of the cluster to the policies that manage a workload.
-func rulesFor(objects store, labels map[string]string) rules {
-	managers := managersOf(objects, labels)
+func rulesFor(objects store, key workloadKey, labels map[string]string) rules {
+	managers := managersOf(objects, key, labels)
 	all := managers
 	for _, p := range clusterRules(objects, labels) {
 		binds := p.Spec.Suspend || restrainsOnly(p) && !p.Spec.DryRun
@@ -69,11 +69,13 @@ func (r rules) has(p *v1alpha1.KickPolicy) bool {
 }
 
 // managersOf picks the acting policies, else the dry runs, else the suspended policies.
-func managersOf(objects store, labels map[string]string) rules {
+func managersOf(objects store, key workloadKey, labels map[string]string) rules {
 	var acting, dry, suspended rules
 	all := slices.DeleteFunc(clusterRules(objects, labels), restrainsOnly)
 	for _, object := range objects.all("KickPolicy") {
-		all = append(all, object.(*v1alpha1.KickPolicy))
+		if object.GetNamespace() == key.namespace() {
+			all = append(all, object.(*v1alpha1.KickPolicy))
+		}
 	}
 	for _, p := range all {
 		switch {

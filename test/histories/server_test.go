@@ -29,7 +29,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/request"
 )
 
-// The namespace of the workloads, and KICK's own.
+// The namespace of most workloads, and KICK's own.
 const namespace, kickNamespace = "shop", "kick-system"
 
 // cluster is the model. Its clock is the truth.
@@ -96,10 +96,19 @@ func (c *cluster) id() string {
 // store holds the objects of the API server or of a cache. A stored object is never modified.
 type store map[address]client.Object
 
-// address names an object. No two namespaces of the model share a name.
+// address names an object. Only sources share a name with objects of other namespaces, so their name is qualified.
 type address struct{ kind, name string }
 
-func addressOf(object client.Object) address { return address{kindOf(object), object.GetName()} }
+func addressOf(object client.Object) address {
+	return addressIn(kindOf(object), client.ObjectKeyFromObject(object))
+}
+
+func addressIn(kind string, key client.ObjectKey) address {
+	if isSource := kind == string(v1alpha1.Secret) || kind == string(v1alpha1.ConfigMap); isSource {
+		return address{kind, qualified(key.Name, key.Namespace)}
+	}
+	return address{kind, key.Name}
+}
 
 func kindOf(object runtime.Object) string {
 	if metadata, ok := object.(*metav1.PartialObjectMetadata); ok {
@@ -119,8 +128,8 @@ func notFound(name string) error { return apierrors.NewNotFound(schema.GroupReso
 
 // Get implements client.Reader.
 func (s store) Get(_ context.Context, key client.ObjectKey, target client.Object, _ ...client.GetOption) error {
-	object := s[address{kindOf(target), key.Name}]
-	if object == nil {
+	object := s[addressIn(kindOf(target), key)]
+	if object == nil || object.GetNamespace() != key.Namespace {
 		return notFound(key.Name)
 	}
 	copyInto(target, object)
@@ -171,7 +180,9 @@ func (s store) all(kind string) []client.Object {
 			found = append(found, object)
 		}
 	}
-	slices.SortFunc(found, func(a, b client.Object) int { return cmp.Compare(a.GetName(), b.GetName()) })
+	slices.SortFunc(found, func(a, b client.Object) int {
+		return cmp.Or(cmp.Compare(a.GetName(), b.GetName()), cmp.Compare(a.GetNamespace(), b.GetNamespace()))
+	})
 	return found
 }
 
@@ -205,7 +216,7 @@ func (c *cluster) List(ctx context.Context, list client.ObjectList, options ...c
 		if w.isRollout() {
 			shared[argo.HashLabel] = "any"
 		}
-		if !wanted.LabelSelector.Matches(shared) {
+		if !wanted.LabelSelector.Matches(shared) || wanted.Namespace != w.key.namespace() {
 			continue
 		}
 		switch list := list.(type) {
@@ -272,7 +283,7 @@ func (c *cluster) loseLedger() {
 
 // editPolicy changes a policy, or creates it.
 func (c *cluster) editPolicy(name string, edit func(*v1alpha1.KickPolicySpec)) {
-	p := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	p := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespaceOf(name), Name: name}}
 	if present := c.objects[addressOf(p)]; present != nil {
 		copyInto(p, present)
 	}

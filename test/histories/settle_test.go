@@ -25,8 +25,14 @@ func (m *machine) settle() {
 		m.endReleases()
 		m.replaceByHand(repaired.Add(3 * time.Minute)) // A manager may date a change as late as it hears of it.
 	}
+	m.settled()
+}
+
+// settled checks that all requests have ended, all Pods are fresh, and KICK rests.
+func (m *machine) settled() {
+	c := m.c
 	if open := m.open(); open != "" {
-		m.judge.fail("I2: still open after twelve hours: %s", open)
+		m.judge.fail("I2: still open after hours: %s", open)
 	}
 	for _, w := range c.sortedWorkloads() {
 		if owed := m.judge.owed(w, c.truth(w), m.judge.lost); owed.words != "" {
@@ -72,7 +78,9 @@ func (m *machine) repair() {
 	}
 	for _, name := range allSources {
 		data := m.fresh("a", "b")
-		maps.Copy(data, c.content(name).data)
+		if present := c.content(name).data; !flawed(present) {
+			maps.Copy(data, present)
+		}
 		c.write(name, data)
 	}
 	for _, w := range c.sortedWorkloads() {
@@ -114,7 +122,7 @@ func (m *machine) replaceByHand(lastChange time.Time) {
 // idle checks that KICK writes nothing while nothing happens, however often it reconciles.
 func (m *machine) idle(leader *manager) {
 	reconcileAll := func(then time.Duration) {
-		for _, name := range allSources {
+		for _, name := range slices.SortedFunc(maps.Keys(m.c.history), byName) {
 			leader.changes.Add(sourceKey(name))
 		}
 		for key := range m.c.workloads {

@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -112,15 +113,18 @@ func (s uses) usesOf(source deps.Source) []use {
 	return found
 }
 
-// sources that the containers read, in the order of allSources.
+// sources that the containers read, in the order of their names.
 func (s uses) sources() []deps.Source {
 	var found []deps.Source
-	for _, source := range allSources {
-		if len(s.usesOf(source)) > 0 {
-			found = append(found, source)
-		}
+	for _, u := range s {
+		found = append(found, u.source)
 	}
-	return found
+	slices.SortFunc(found, byName)
+	return slices.Compact(found)
+}
+
+func byName(a, b deps.Source) int {
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(b.Kind, a.Kind))
 }
 
 // mergedKeys are the keys of a source that any container reads, nil for all.

@@ -136,8 +136,9 @@ func (c *cluster) remove(name deps.Source) {
 
 // sourceMoved stores the present state of a source.
 func (c *cluster) sourceMoved(name deps.Source, s *source) {
+	local, in := split(name.Name)
 	meta := metav1.ObjectMeta{
-		Namespace: namespace, Name: name.Name, UID: s.uid, Labels: s.labels, CreationTimestamp: inSeconds(s.created),
+		Namespace: in, Name: local, UID: s.uid, Labels: s.labels, CreationTimestamp: inSeconds(s.created),
 		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "editor", Time: new(inSeconds(s.written))}},
 	}
 	c.chart.describeSource(name, s, &meta)

@@ -23,14 +23,14 @@ type view struct {
 
 // truth is the view of the API server.
 func (c *cluster) truth(w *workload) view {
-	v := view{snapshot: w.snapshot(), rules: rulesFor(c.objects, w.labels), objects: c.objects}
+	v := view{snapshot: w.snapshot(), rules: rulesFor(c.objects, w.key, w.labels), objects: c.objects}
 	v.known = func(name deps.Source) int { return c.content(name).version }
 	v.adoption = w.adoptionIn(v, c.objects.request(w.key))
 	return v
 }
 
 func (m *manager) view(w *workloads.Workload, r *v1alpha1.KickRequest) view {
-	v := view{snapshot: m.c.stateAt[w.Version()], rules: rulesFor(m.cache, w.Labels()), objects: m.cache}
+	v := view{snapshot: m.c.stateAt[w.Version()], rules: rulesFor(m.cache, keyOf(w.Key), w.Labels()), objects: m.cache}
 	v.known = func(name deps.Source) int {
 		if record := m.ledger.Get(sourceKey(name)); record != nil {
 			return m.c.contentAt[record.ResourceVersion]

@@ -22,6 +22,7 @@ func (j *judge) weigh(d *decision) {
 	j.limited(d)
 	j.undisturbed(d)
 	j.caused(d)
+	j.followsCanaries(d)
 	if !d.asked() {
 		j.restrained(d)
 	}
@@ -63,6 +64,7 @@ func (j *judge) stamps(m *manager, w *workload, value string) {
 	if d.limit != "" {
 		j.excuse(d.limit, w, j.c.now)
 	}
+	j.trials.noteTry(d)
 	w.kicks = w.kicks.followedBy(d)
 }
 
@@ -110,7 +112,7 @@ func (m *manager) countsAgainst(w *workload, p *v1alpha1.KickPolicy) bool {
 		return false
 	case last == nil:
 		return m.since.Equal(m.c.now) && r.Status.CurrentRollout.StartedAt.Add(tolerance).Before(m.since) &&
-			rulesFor(m.cache, w.labels).has(p)
+			rulesFor(m.cache, w.key, w.labels).has(p)
 	default:
 		return last.Request.UID == r.UID && holdsSlot(&last.Step.Status) && last.rules.has(p)
 	}
@@ -121,7 +123,7 @@ func holdsSlot(s *v1alpha1.KickRequestStatus) bool {
 }
 
 func rollsOut(s *v1alpha1.KickRequestStatus) bool {
-	reasons := []string{v1alpha1.ReasonRollingOut, v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutBlocked}
+	reasons := []string{v1alpha1.ReasonRollingOut, v1alpha1.ReasonSoaking, v1alpha1.ReasonPodsCrashing, v1alpha1.ReasonRolloutBlocked}
 	return s.Phase == v1alpha1.PhaseExecuting && slices.Contains(reasons, reasonOf(s))
 }
 
@@ -255,7 +257,7 @@ func (j *judge) caused(d *decision) {
 		case !d.Facts.Changes[name].Equal(cause.ChangedAt.Time):
 			d.object("%s is said to be restarted for the change of %s at %s, the last is of %s",
 				d.w.key, name, cause.ChangedAt, d.Facts.Changes[name])
-		case known && !cause.ChangedAt.After(last.dates[name]) && !lacked[name]:
+		case known && !cause.ChangedAt.After(last.dates[name]) && !lacked[d.w.own(name)]:
 			d.object("%s is said to be restarted for %s, which has not changed since the last restart", d.w.key, name)
 		}
 	}

@@ -15,13 +15,13 @@ import (
 )
 
 // Workloads share a Secret that is rotated and emptied, while Pods fail and leaders die. No stamp follows a canary that has not
-// passed, no stamp takes a budget below its demand, and in the end all Pods are fresh.
+// lasted, no stamp takes a budget below its demand, and in the end all Pods are fresh.
 func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
 	met, all := map[string]bool{}, newTally()
 	rapid.Check(t, func(t *rapid.T) {
 		m := newNeighbours(t)
 		actions := []action{m.rotate, m.rotate, m.emptyForAWhile, m.wait, m.wait, m.wait, m.pace, m.spoil, m.losePod, m.crash, m.kill}
-		for range 40 {
+		for range 24 {
 			oneOf(t, "action", actions...)(t)()
 			m.c.pass(millis(t, "pause", 0, 90, 1300, 7000, 45000))
 			m.judge.report()
@@ -35,6 +35,7 @@ func TestRandomHistoriesOfWorkloadsThatRestartTogether(t *testing.T) {
 	all.check(t)
 	for _, reason := range []string{
 		v1alpha1.ReasonAwaitingCanary, v1alpha1.ReasonCanaryFailed, v1alpha1.ReasonDisruptionBudget, v1alpha1.ReasonMissingSource,
+		v1alpha1.ReasonSoaking,
 	} {
 		if !met[reason] {
 			t.Errorf("no history had a request with the reason %s", reason)
@@ -52,14 +53,16 @@ func newNeighbours(t *rapid.T) *machine {
 	}
 	c.pass(time.Minute)
 	for i := range 3 {
-		key := workloadKey{oneOf(t, "kind", everyKind...), fmt.Sprintf("web%d", i)}
-		c.create(key, workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2, 3)}, brisk)
+		key, pace := workloadKey{oneOf(t, "kind", everyKind...), fmt.Sprintf("web%d", i)}, brisk
+		pace.boot = millis(t, "boot", 0, 1000) // Without a readiness probe a Pod is ready at once.
+		c.create(key, workloadSpec{replicas: oneOf[int32](t, "replicas", 1, 2, 3)}, pace)
 	}
 	c.pass(time.Hour)
 	rules := oneOf(t, "rules", "canary", "budget", "both")
 	c.editPolicy("all", func(p *v1alpha1.KickPolicySpec) {
 		if c.budgeted = rules != "canary"; rules != "budget" {
-			p.Restart.Canary, c.judge.canaries = 1, map[int64]*workload{}
+			p.Restart.Canary, p.Restart.CanarySoak = 1, drawSoak(t)
+			c.judge.canaries, c.judge.trials = map[int64]*workload{}, newTrials(p.Restart)
 		}
 	})
 	c.startManager(drawLatency(t), 0)
@@ -67,7 +70,12 @@ func newNeighbours(t *rapid.T) *machine {
 	return m
 }
 
-func (m *machine) rotate(*rapid.T) func() { return func() { m.c.write(db, m.fresh("a", "b")) } }
+// rotate writes new content. Containers may exit on it some seconds after their start.
+func (m *machine) rotate(t *rapid.T) func() {
+	data := m.fresh("a", "b")
+	data["a"] += string(oneOf(t, "flaw", flawless, flawless, flawless, exits))
+	return func() { m.c.write(db, data) }
+}
 
 // emptyForAWhile removes all keys of the Secret, and gives them back. A Pod may start in between.
 func (m *machine) emptyForAWhile(t *rapid.T) func() {

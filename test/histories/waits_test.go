@@ -121,7 +121,7 @@ func (w *workload) stalledTruly() bool {
 	case v1alpha1.ReasonReleaseFailed:
 		return w.lacksRejectedChange()
 	case v1alpha1.ReasonEvictionBlocked, v1alpha1.ReasonDowntime:
-		return w.againstEviction(rulesFor(w.c.objects, w.labels)) != ""
+		return w.againstEviction(rulesFor(w.c.objects, w.key, w.labels)) != ""
 	default:
 		return false
 	}
@@ -133,7 +133,7 @@ func (w *workload) needsPerson() bool {
 	if countReady(live) == len(live) {
 		return false
 	}
-	unevictable := w.isRollout() && w.againstEviction(rulesFor(w.c.objects, w.labels)) != ""
+	unevictable := w.isRollout() && w.againstEviction(rulesFor(w.c.objects, w.key, w.labels)) != ""
 	return w.spec.id.missing || unevictable || slices.ContainsFunc(live, (*pod).blocksItsSet) || w.lacksRejectedChange()
 }
 

@@ -26,7 +26,7 @@ func (k workloadKey) String() string { return string(k.kind) + "/" + k.name }
 func keyOf(key workloads.Key) workloadKey { return workloadKey{key.Kind, key.Name} }
 
 func (k workloadKey) queued() workloads.Key {
-	return workloads.Key{Namespace: namespace, Kind: k.kind, Name: k.name}
+	return workloads.Key{Namespace: k.namespace(), Kind: k.kind, Name: k.name}
 }
 
 // workload is a Deployment, StatefulSet, DaemonSet or Argo Rollout with all that belongs to it.

@@ -1,0 +1,54 @@
+package histories
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+)
+
+// Most histories have the namespace shop alone. Whatever lies in another namespace has it in its name, as in web.team1, so the model and
+// the judge need no second key. Only the API server shows a source as "db" in each namespace.
+
+// qualified returns the model's name for an object of a namespace.
+func qualified(name, in string) string {
+	if in == namespace {
+		return name
+	}
+	return name + "." + in
+}
+
+// split is the reverse of qualified.
+func split(qualified string) (name, in string) {
+	if name, in, found := strings.Cut(qualified, "."); found {
+		return name, in
+	}
+	return qualified, namespace
+}
+
+func namespaceOf(qualified string) string {
+	_, in := split(qualified)
+	return in
+}
+
+func (k workloadKey) namespace() string { return namespaceOf(k.name) }
+
+// copyIn returns the model's name for a source of a namespace.
+func copyIn(in string, name deps.Source) deps.Source {
+	return deps.Source{Kind: name.Kind, Name: qualified(name.Name, in)}
+}
+
+// own returns the source that the workload gets for a name in its template.
+func (w *workload) own(name deps.Source) deps.Source { return copyIn(w.key.namespace(), name) }
+
+// shapeOf returns a shape with the sources of the workload's namespace.
+func (w *workload) shapeOf(id templateID) shape {
+	s := shapes[id.shape]
+	if w.key.namespace() != namespace {
+		s.uses = slices.Clone(s.uses)
+		for i := range s.uses {
+			s.uses[i].source = w.own(s.uses[i].source)
+		}
+	}
+	return s
+}
