@@ -111,6 +111,11 @@ func stepAfter(s *subject, after time.Time) time.Time {
 	if s.facts.ProgressedAt.IsZero() {
 		return s.now
 	}
+	if s.Rollout.Evicts { // The counts of an Argo Rollout come from its Pods, which may be ahead of its status.
+		for _, pod := range s.facts.Pods {
+			after = instant.Latest(after, pod.CreatedAt)
+		}
+	}
 	return instant.Plausible(s.now, after, s.facts.ProgressedAt)
 }
 
