@@ -48,6 +48,10 @@ func run() error {
 		return err
 	}
 	defer record.Close()
+	if value == truth.Rejected {
+		time.Sleep(2 * time.Second)
+		return errors.New("the value was rejected")
+	}
 	liveness, err := net.Listen("tcp", fmt.Sprintf(":%d", truth.LivenessPort))
 	if err != nil {
 		return err

@@ -111,3 +111,6 @@ func (f Folder) path(name string) string { return filepath.Join(string(f), name)
 
 // Typo is a value with which the application exits at its start.
 const Typo = "typo"
+
+// Rejected is a value with which the application exits after two seconds.
+const Rejected = "rejected"
