@@ -40,7 +40,9 @@ func (w *requestWrite) clusterOverrideFaults(ctx context.Context, parent *field.
 		return field.ErrorList{field.Invalid(path, true, "extends an override: set override too")}
 	}
 	review := &authorizationv1.SubjectAccessReview{
-		Spec: reviewOf(w.writer, v1alpha1.GroupVersion, authorizationv1.ResourceAttributes{Resource: "clusterkickpolicies", Verb: verbOverride}),
+		Spec: reviewOf(w.writer, v1alpha1.GroupVersion, authorizationv1.ResourceAttributes{
+			Resource: "clusterkickpolicies", Verb: verbOverride,
+		}),
 	}
 	if err := w.reviews.Create(ctx, review); err != nil {
 		w.err = cmp.Or(w.err, fmt.Errorf("ask whether %s may override cluster policies: %w", w.writer.Username, err))

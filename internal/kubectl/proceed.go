@@ -116,7 +116,8 @@ func trialOf(
 		err = fmt.Errorf("the canary %s has not begun its restart (%s); to choose another, move the label %s=true",
 			seenFrom(key, canary), progress(canary), v1alpha1.CanaryLabel)
 	case !override && slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return clusterHolder(r.Status.Gate) != "" }):
-		err = fmt.Errorf("a ClusterKickPolicy asks for the canary %s: add --override, which takes KICK's override role", seenFrom(key, canary))
+		err = fmt.Errorf("a ClusterKickPolicy asks for the canary %s: add --override, which takes KICK's override role",
+			seenFrom(key, canary))
 	}
 	return canary, followers, err
 }

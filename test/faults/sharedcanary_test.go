@@ -78,7 +78,7 @@ func (c copies) passed(ctx context.Context) error {
 	}
 	canary, err := requestOf(ctx, c.first, "web")
 	follower, otherErr := requestOf(ctx, c.second, "other")
-	if err = errors.Join(err, otherErr); err != nil {
+	if err := errors.Join(err, otherErr); err != nil {
 		return err
 	}
 	passed, began := canary.Status.History[0].EndedAt, stored.TimeOf(follower.Status.CurrentRollout.Stamp)

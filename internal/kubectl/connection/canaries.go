@@ -52,7 +52,8 @@ func (c *Cluster) NameCanary(ctx context.Context, r *v1alpha1.KickRequest) {
 		}
 		c.canaries[gate.CanaryUID] = ""
 		visible, _ := c.VisibleRequests(ctx) // The request is readable without the name.
-		if i := slices.IndexFunc(visible, func(other v1alpha1.KickRequest) bool { return other.Spec.TargetRef.UID == gate.CanaryUID }); i >= 0 {
+		isCanary := func(other v1alpha1.KickRequest) bool { return other.Spec.TargetRef.UID == gate.CanaryUID }
+		if i := slices.IndexFunc(visible, isCanary); i >= 0 {
 			c.canaries[gate.CanaryUID] = TargetOf(&visible[i]).ID().Qualified()
 		}
 	}

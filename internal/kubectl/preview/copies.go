@@ -75,7 +75,8 @@ func (r Report) writeCopies(w *text.Writer) {
 
 func (c Copies) write(w *text.Writer) {
 	if c.ReachWithout == 0 {
-		w.Line("  %s: Warning: it is in sharedSources, but no running workload of the policy consumes it; check its kind and name", c.Source)
+		w.Line("  %s: Warning: it is in sharedSources, but no running workload of the policy consumes it; check its kind and name",
+			c.Source)
 		return
 	}
 	w.Line("  %s: a bad change would reach %s without sharedSources, and %d with it",
