@@ -133,6 +133,9 @@ func (j *judge) followsCanaries(d *decision) {
 	}
 	inNamespace := func(w *workload) bool { return w.own(db) == name }
 	tries := j.trials.triesOf(func(t *try) bool { return inNamespace(t.w) && t.version == version })
+	if slices.ContainsFunc(tries, func(t *try) bool { return t.w == d.w }) {
+		return // It was restarted for this content before, perhaps when no other copy had it.
+	}
 	canaries := d.rules.canaries()
 	if j.sharesCopies() && j.followsCopies(d) {
 		canaries = d.rules.ofNamespace().canaries()
