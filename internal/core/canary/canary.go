@@ -166,7 +166,8 @@ type Verdict struct {
 func Judge(self ID, trials []Trial) Verdict {
 	verdict := Verdict{Self: self}
 	isSelf := func(p Peer) bool { return p.ID == self }
-	leadsNamespaces := slices.ContainsFunc(trials, func(t Trial) bool { return t.SharedBy != "" && slices.ContainsFunc(t.canaries(), isSelf) })
+	leadsShared := func(t Trial) bool { return t.SharedBy != "" && slices.ContainsFunc(t.canaries(), isSelf) }
+	leadsNamespaces := slices.ContainsFunc(trials, leadsShared)
 	for _, trial := range trials {
 		canaries := trial.canaries()
 		failed := slices.ContainsFunc(canaries, func(p Peer) bool { return p.State == Failed })

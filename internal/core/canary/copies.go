@@ -113,7 +113,7 @@ func (c Copies) formerTries(source deps.Source, q Question) (peers []Peer) {
 	return peers
 }
 
-// triedWithin says what became of the consumer's restarts during a time. A restart that ended later may have been fixed by the next content.
+// triedWithin says what became of the consumer's restarts during a time. The next content may have fixed one that ended later.
 func (c *Consumer) triedWithin(span observation.Span, source deps.Source, q Question) Peer {
 	peer := c.in(Aside)
 	if c.Request == nil {
