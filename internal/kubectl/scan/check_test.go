@@ -264,7 +264,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"CloudNativePG": {[]edit{ownedBy("postgresql.cnpg.io/v1", "Cluster", "pg")}, "nothing: its operator has to be asked",
 			`kubectl annotate --overwrite cluster.postgresql.cnpg.io/pg -n shop kubectl.kubernetes.io/restartedAt="$(date -u +%FT%TZ)"`},
 		"a name that is not fit for a command": {[]edit{ownedBy("postgresql.cnpg.io/v1", "Cluster", "a b")}, "nothing: KICK does not restart this kind",
-			"restart cluster/a b by its own means, or delete its Pods"},
+			"restart cluster/a b its own way, or delete its Pods"},
 	} {
 		report := newScene(tc.edits...).check()
 		if got := report.Sources[0].Consumers[0].Restart.short(); got != tc.summary || report.Next != tc.next {

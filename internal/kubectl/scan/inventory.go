@@ -105,7 +105,8 @@ func read(ctx context.Context, cluster *connection.Cluster, query Query) (_ *inv
 			return nil, err
 		}
 	}
-	return i, i.readPods(ctx)
+	err = i.readPods(ctx)
+	return i, err
 }
 
 // each visits the objects of a list page by page. An object that is kept has to be copied, or its whole page stays in memory.

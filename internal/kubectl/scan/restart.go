@@ -96,7 +96,7 @@ func (o *owner) otherRestart() Restart {
 	case workload.Known(v1alpha1.WorkloadKind(o.Kind)):
 		return Restart{Summary: "it is deleted, or you may not list its kind", Remedy: "restart " + o.String()}
 	default:
-		return Restart{Summary: "KICK does not restart this kind", Remedy: "restart " + o.String() + " by its own means, or delete its Pods"}
+		return Restart{Summary: "KICK does not restart this kind", Remedy: "restart " + o.String() + " its own way, or delete its Pods"}
 	}
 }
 

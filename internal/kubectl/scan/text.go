@@ -132,7 +132,7 @@ func (r *Report) Legend() (lines []string) {
 		lines = append(lines, `"changed" is exact: KICK saw the content change`)
 	}
 	if slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.WrittenAt.IsZero() }) {
-		lines = append(lines, `"written" comes from managedFields: the write may have changed no value, and removing a key has no timestamp`)
+		lines = append(lines, `"written" comes from managedFields: a write may have changed no value, and removing a key has no timestamp`)
 	}
 	return lines
 }
