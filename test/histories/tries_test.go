@@ -53,7 +53,7 @@ func (p *pod) steadyFor(d time.Duration) bool {
 	return p.ready && !p.readyAt.Add(d-tolerance).After(p.w.c.now)
 }
 
-// noteLasting has to be called before a Pod of the workload stops being ready.
+// noteLasting has to be called before a Pod of the workload stops being ready, and before the judge asks what has lasted.
 func (all *trials) noteLasting(w *workload) {
 	if all == nil {
 		return
@@ -109,7 +109,7 @@ func (all *trials) triesOf(counts func(*try) bool) (found []*try) {
 // unproven names a canary for which a follower would have to wait, nil for none. The pool says whose Pods may prove the value.
 func (all *trials) unproven(c *cluster, tries []*try, canaries int, pool func(*workload) bool) *try {
 	for _, w := range c.sortedWorkloads() {
-		if all.noteLasting(w); len(tries) > 0 && pool(w) && all.lasted[lasting{w, tries[0].value}] {
+		if len(tries) > 0 && pool(w) && all.lasted[lasting{w, tries[0].value}] {
 			canaries--
 		}
 	}
@@ -130,6 +130,9 @@ func (j *judge) followsCanaries(d *decision) {
 	}
 	if !slices.ContainsFunc(d.w.live(), func(p *pod) bool { return p.password() != j.c.valueOf(name, version) }) {
 		return // All Pods have the value already.
+	}
+	for _, w := range j.c.workloads {
+		j.trials.noteLasting(w)
 	}
 	inNamespace := func(w *workload) bool { return w.own(db) == name }
 	tries := j.trials.triesOf(func(t *try) bool { return inNamespace(t.w) && t.version == version })
