@@ -108,6 +108,23 @@ func TestWhichNewerChangeInterruptsASoak(t *testing.T) {
 	}
 }
 
+func TestARestartThatInterruptsASoakInheritsIt(t *testing.T) {
+	w := soaking(t)
+	w.pass(3)
+	w.facts.Labelled, w.facts.Changes[db] = false, w.now
+	if w.expectAfter(1, v1alpha1.ReasonStamping); !w.status.CurrentRollout.Soaking {
+		t.Error("the next restart needs no soak")
+	}
+}
+
+func TestAPausedCanaryHasNoDeadline(t *testing.T) {
+	w := soaking(t)
+	w.facts.Rollout.Paused = true
+	w.pass(time.Hour.Seconds())
+	w.restartContainer()
+	w.expectAfter(1, v1alpha1.ReasonSoaking)
+}
+
 func TestAWorkloadThatIsNoCanaryDoesNotSoak(t *testing.T) {
 	w := newWorld(t)
 	w.manage(false, v1alpha1.Restart{CanarySoak: &v1alpha1.Duration{Duration: time.Hour}})

@@ -11,7 +11,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
@@ -40,6 +42,11 @@ type scene struct {
 	record  *observation.Record
 	request *v1alpha1.KickRequest
 	query   Query
+	// target makes the Pod's owner from the Deployment, if it is of another kind.
+	target func(*appsv1.Deployment) client.Object
+	// others are further workloads, without Pods.
+	others  []client.Object
+	cluster *v1alpha1.ClusterKickPolicy
 }
 
 type edit func(*scene)
@@ -78,6 +85,9 @@ func (s *scene) Get(source.Key) *observation.Record { return s.record }
 
 func (s *scene) check() *Report {
 	w, _ := workload.Of(s.web)
+	if s.target != nil {
+		w, _ = workload.Of(s.target(s.web))
+	}
 	i := &inventory{
 		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: s.query, now: at(1000), kick: s.kick, ledger: s,
 		sources:   map[v1alpha1.SourceKind]metadataByName{v1alpha1.Secret: {}},
@@ -89,6 +99,13 @@ func (s *scene) check() *Report {
 	}
 	if s.policy != nil {
 		i.policies = []v1alpha1.Policy{s.policy}
+	}
+	if s.cluster != nil {
+		i.policies, i.namespaceLabels = append(i.policies, s.cluster), map[string]labels.Set{"shop": {"stage": "prod"}}
+	}
+	for _, object := range s.others {
+		other, _ := workload.Of(object)
+		i.workloads = append(i.workloads, other)
 	}
 	i.addWorkloads()
 	i.addPod(s.pod)

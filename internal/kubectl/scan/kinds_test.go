@@ -1,0 +1,75 @@
+package scan
+
+import (
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+)
+
+func asStatefulSet(strategy appsv1.StatefulSetUpdateStrategy) edit {
+	return func(s *scene) {
+		s.target = func(d *appsv1.Deployment) client.Object {
+			return &appsv1.StatefulSet{
+				ObjectMeta: d.ObjectMeta, Spec: appsv1.StatefulSetSpec{Replicas: new(int32(2)), Template: d.Spec.Template, UpdateStrategy: strategy},
+				Status: appsv1.StatefulSetStatus{
+					Replicas: 2, ReadyReplicas: 2, AvailableReplicas: 2, UpdatedReplicas: 1, CurrentRevision: "1", UpdateRevision: "2",
+				},
+			}
+		}
+	}
+}
+
+func asRollout(s *scene) {
+	s.target = func(d *appsv1.Deployment) client.Object {
+		r := &workload.Rollout{}
+		r.ObjectMeta, r.Spec.Template.PodTemplateSpec = d.ObjectMeta, d.Spec.Template
+		return r
+	}
+}
+
+func behindWorkloadRef(s *scene) {
+	r := &workload.Rollout{}
+	r.ObjectMeta = metav1.ObjectMeta{Namespace: "shop", Name: "front", UID: "front"}
+	r.Spec.WorkloadRef.Kind, r.Spec.WorkloadRef.Name = "Deployment", "web"
+	s.others = append(s.others, r)
+}
+
+func underClusterPolicy(stage string) edit {
+	return func(s *scene) {
+		s.policy, s.cluster = nil, &v1alpha1.ClusterKickPolicy{Spec: v1alpha1.ClusterKickPolicySpec{
+			NamespaceSelector: metav1.LabelSelector{MatchLabels: map[string]string{"stage": stage}}, Discovery: &v1alpha1.Discovery{},
+		}}
+	}
+}
+
+func TestWhatWouldRestartThePodsOfEachKindAndPolicy(t *testing.T) {
+	onDelete := asStatefulSet(appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType})
+	partitioned := asStatefulSet(appsv1.StatefulSetUpdateStrategy{
+		Type: appsv1.RollingUpdateStatefulSetStrategyType, RollingUpdate: &appsv1.RollingUpdateStatefulSetStrategy{Partition: new(int32(1))},
+	})
+	followsRollouts := func(s *scene) { s.policy.Spec.Discovery.Kinds = []v1alpha1.WorkloadKind{v1alpha1.ArgoRollout} }
+	for name, tc := range map[string]struct {
+		edits         []edit
+		summary, next string
+	}{
+		"OnDelete":                       {[]edit{managed, onDelete}, "nothing: its update strategy is OnDelete", "delete the Pods of statefulset/web"},
+		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: the Pods are below its partition", "lower the partition"},
+		"a Rollout that no policy lists": {[]edit{managed, asRollout}, "nothing: KICK does not manage it", "kubectl argo rollouts restart web -n shop"},
+		"a managed Rollout":              {[]edit{managed, asRollout, followsRollouts}, "KICK", "kubectl kick wait secret/db"},
+		"behind a workloadRef":           {[]edit{managed, behindWorkloadRef}, "nothing: a restart would start a release of rollout/front", "scale deployment/web to zero"},
+		"a cluster policy":               {[]edit{managed, underClusterPolicy("prod")}, "KICK", "kubectl kick wait secret/db"},
+		"one for other namespaces":       {[]edit{managed, underClusterPolicy("test")}, "nothing: KICK does not manage it", "kubectl rollout restart"},
+	} {
+		report := newScene(tc.edits...).check()
+		consumer := report.Sources[0].Consumers[0]
+		if consumer.State != Old || consumer.Restart.short() != tc.summary || !strings.HasPrefix(report.Next, tc.next) {
+			t.Errorf("%s: %s, restarted by %q, next %q", name, consumer.State, consumer.Restart.short(), report.Next)
+		}
+	}
+}
