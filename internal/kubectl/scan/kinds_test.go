@@ -62,7 +62,7 @@ func TestWhatWouldRestartThePodsOfEachKindAndPolicy(t *testing.T) {
 		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: the Pods are below its partition", "lower the partition"},
 		"a Rollout that no policy lists": {[]edit{managed, asRollout}, "nothing: KICK does not manage it", "kubectl argo rollouts restart web -n shop"},
 		"a managed Rollout":              {[]edit{managed, asRollout, followsRollouts}, "KICK", "kubectl kick wait secret/db"},
-		"behind a workloadRef":           {[]edit{managed, behindWorkloadRef}, "nothing: a restart would start a release of rollout/front", "scale deployment/web to zero"},
+		"behind a workloadRef":           {[]edit{managed, behindWorkloadRef}, "nothing: a restart would start a release of rollout/front", "delete the Pods of deployment/web"},
 		"a cluster policy":               {[]edit{managed, underClusterPolicy("prod")}, "KICK", "kubectl kick wait secret/db"},
 		"one for other namespaces":       {[]edit{managed, underClusterPolicy("test")}, "nothing: KICK does not manage it", "kubectl rollout restart"},
 	} {
