@@ -102,10 +102,10 @@ const (
 	// Ends: When the canary has passed or failed.
 	// Do: Wait. If it lasts, read the reason of the canary's request, or override.
 	ReasonAwaitingCanary = "AwaitingCanary"
-	// ReasonAwaitingCopy (WaitingForGate): several copies of a [shared source](concepts.md#one-canary-for-copies) have new content, and
-	// the copies in `restart.canaryNamespaces` do not have it yet.
-	// Ends: When such a copy changes.
-	// Do: Wait for the tool that copies the source, or update the copy in a canary namespace. An override restarts regardless.
+	// ReasonAwaitingCopy (WaitingForGate): several copies of a [shared source](concepts.md#one-canary-for-copies) have had this content,
+	// and no running workload in `restart.canaryNamespaces` uses it.
+	// Ends: When a copy in those namespaces gets the content, or this copy changes again.
+	// Do: Wait for the tool that copies the source, or give a canary namespace the content and a consumer. An override restarts regardless.
 	ReasonAwaitingCopy = "AwaitingCopy"
 	// ReasonCanaryFailed (WaitingForGate): the workload that tried the change first has failed.
 	// Ends: When the canary recovers, or a correction of the source passes.

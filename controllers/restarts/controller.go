@@ -243,6 +243,8 @@ func (p *pass) decide(ctx context.Context, present *v1alpha1.KickRequest) (step 
 		case assess.NeedPeers:
 			p.followers.expect(g.Workload.Key, g.Facts.Scope.SharesSources())
 			err = g.AskPeers(ctx, p.latest)
+		case assess.NeedCanaryPods:
+			err = g.ListCanaryPods(ctx, step.Awaited)
 		default:
 			err = g.Supply(ctx, step.Need)
 		}

@@ -127,7 +127,7 @@ func trialOf(
 func withoutFollowers(status *v1alpha1.KickRequestStatus, name string, override bool) error {
 	gate, last := ptr.Deref(status.Gate, v1alpha1.Gate{}), ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{})
 	unproven := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
-	alone := fmt.Sprintf("to restart only this workload: kubectl kick restart %s --override", name)
+	alone := fmt.Sprintf("to restart only this workload: kubectl kick restart %s --override, with the same -n", name)
 	switch {
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
 		return fmt.Errorf("%s waits for the copy of its canary, which has not changed yet; update that copy, or, %s", name, alone)

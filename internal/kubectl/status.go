@@ -210,11 +210,11 @@ func until(status *v1alpha1.KickRequestStatus, now time.Time) string {
 	}
 	switch holder, awaited := clusterHolder(gate), cmp.Or(gate.Canary, canary.Elsewhere); {
 	case gate.Reason == v1alpha1.ReasonCanaryFailed:
-		return awaited + " recovers"
+		return awaited + " recovers, or the source is corrected"
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
 		return awaited + " gets the change"
 	case gate.Reason == v1alpha1.ReasonAwaitingCanary:
-		return awaited + " is restarted"
+		return awaited + " has passed"
 	case holder == "":
 		return cmp.Or(end, "-")
 	case end == "":

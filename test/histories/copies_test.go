@@ -22,7 +22,7 @@ func TestRandomHistoriesOfCopies(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newCopier(t)
 		actions := []action{
-			m.publish, m.publish, m.publish, m.revert, m.ownContent, m.configure, m.configure, m.wait, m.wait, m.losePod, m.hold,
+			m.publish, m.publish, m.publish, m.revert, m.ownContent, m.configure, m.configure, m.wait, m.wait, m.losePod, m.losePod, m.hold,
 			m.kill, m.kill, m.lateWrite,
 		}
 		m.publish(t)()

@@ -96,14 +96,11 @@ func (j *judge) awaitsSuppliers(d *decision, returned bool) {
 	if j.anySupplier(d, stale) {
 		d.object("%s is stamped, and a workload in the canary namespaces has yet to try %s", d.w.key, value)
 	}
-	version := d.known(name)
 	copied := slices.ContainsFunc(j.trials.sharing.copies(), func(other deps.Source) bool {
 		return other != name && j.c.valueOf(other, d.known(other)) == value
 	})
-	behind := func(w *workload, _ int) bool { return j.knownValue(d, w) == j.c.valueOf(name, version-1) }
-	had := func(w *workload, known int) bool { return j.c.lastHad(w.own(db), value, known) >= 0 }
-	if copied && !returned && j.followed(target{source: name}, version) && j.anySupplier(d, behind) && !j.anySupplier(d, had) {
-		d.object("%s is stamped, and the copies in the canary namespaces do not have %s yet", d.w.key, value)
+	if copied && !returned {
+		d.object("%s is stamped, and no Pod in the canary namespaces has lasted with %s", d.w.key, value)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -176,6 +177,42 @@ var _ = Describe("A canary for copies", func() {
 		restarted(ctx, 2, follower.web)
 	}, NodeTimeout(patience*3))
 
+	It("releases nothing when the failed canary is removed, and soaks a canary that was deployed with the content", func(ctx SpecContext) {
+		all := tenants(ctx, "evidence", 3, 1)
+		staging, followers := all[0], all[1:]
+		adoptTenants(ctx, overAll("evidence", func(p *v1alpha1.ClusterKickPolicySpec) {
+			sharingBundle(p)
+			p.Restart.CanaryNamespaces, p.Restart.CanarySoak = canariesFrom(staging.namespace), lasts(time.Hour)
+		}), all)
+		staging.failsSoon(ctx)
+		allWait := func(reason string) {
+			GinkgoHelper()
+			for _, t := range followers {
+				blocked(ctx, reason, t.web)
+			}
+		}
+		for _, t := range all {
+			rewrite(ctx, t.bundle, "second")
+		}
+		allWait(v1alpha1.ReasonCanaryFailed)
+		Expect(k8s.Delete(ctx, staging.web)).To(Succeed())
+		allWait(v1alpha1.ReasonAwaitingCopy)
+
+		By("a new workload starts with that content, and needs no restart")
+		deployed := deployment(staging.namespace, "deployed", envFromConfigMap("ca-bundle"))
+		create(ctx, deployed)
+		rolledOut(ctx, deployed)
+		soakFor := func(soak time.Duration) {
+			change(ctx, overAll("evidence", sharingBundle), func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Restart.CanarySoak = lasts(soak) })
+		}
+		soakFor(2 * time.Hour)
+		allWait(v1alpha1.ReasonAwaitingCanary)
+		restarted(ctx, 0, followers[0].web, followers[1].web)
+		soakFor(time.Second)
+		reached(ctx, v1alpha1.PhaseSucceeded, followers[0].web, followers[1].web)
+		restarted(ctx, 0, deployed)
+	}, NodeTimeout(patience*3))
+
 	It("is passed by a user who may override in the canary's namespace, by the name of either workload", func(ctx SpecContext) {
 		all := tenants(ctx, "proceed", 2, 1)
 		first, follower := all[0], all[1]
@@ -234,7 +271,7 @@ var _ = Describe("A canary for copies", func() {
 			ContainSubstring("add a probe to deployment/web in namespace "+all[2].namespace),
 			ContainSubstring("Secret/ca-bundle: Warning: it is in sharedSources, but no running workload")))
 		Expect(previewed(func(r *v1alpha1.Restart) { r.CanaryNamespaces = canariesFrom("nowhere") })).To(
-			And(ContainSubstring(reach, 3), ContainSubstring("no consumer in canaryNamespaces can go first")))
+			And(ContainSubstring(reach, 0), ContainSubstring("no consumer in canaryNamespaces can go first")))
 		Expect(previewed(func(r *v1alpha1.Restart) { r.Canary = 2 }, "-o", "json")).To(
 			And(ContainSubstring(`"reachWith": 2`), ContainSubstring(`"reachWithout": 3`)))
 	}, NodeTimeout(patience*2))

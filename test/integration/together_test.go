@@ -67,7 +67,7 @@ var _ = Describe("A canary", func() {
 		rewrite(ctx, ca, "better")
 		stamp := stampedAgain(ctx, router, "")
 		Expect(blocked(ctx, v1alpha1.ReasonAwaitingCanary, a).Status.Gate.Canary).To(Equal("deployment/router"))
-		Expect(shows(ctx, "status", "-n", namespace)).To(ContainSubstring("deployment/router is restarted"))
+		Expect(shows(ctx, "status", "-n", namespace)).To(ContainSubstring("deployment/router has passed"))
 		Expect(shows(ctx, "explain", "statefulset/a", "-n", namespace)).To(ContainSubstring("the canary deployment/router goes first"))
 		rolledOutByHand(ctx, router)
 		restarted(ctx, 1, router, a, b)

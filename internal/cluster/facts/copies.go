@@ -2,6 +2,7 @@ package facts
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
@@ -91,4 +93,23 @@ func (g *Gathering) consumersOfCopy(ctx context.Context, key source.Key, p polic
 		return nil, nil // The record of a deleted source stays for a while.
 	}
 	return slices.DeleteFunc(shared.Consumers, func(c canary.Consumer) bool { return !slices.Contains(c.Scope.Names(), p.Name) }), err
+}
+
+// ListCanaryPods answers assess.NeedCanaryPods.
+func (g *Gathering) ListCanaryPods(ctx context.Context, awaited []canary.Peer) error {
+	for _, peer := range awaited {
+		if !peer.Unlisted {
+			continue
+		}
+		w, err := g.Scopes.Workloads.Cached(ctx, workload.Key{Namespace: peer.Namespace, Kind: peer.Kind, Name: peer.Name})
+		if w == nil {
+			return cmp.Or(err, workload.ErrMoved)
+		}
+		inspection := g.Scopes.Workloads.Inspect(w)
+		if err := inspection.ListPods(ctx); err != nil {
+			return err
+		}
+		g.Facts.Peers.Pods[peer.ID] = freshness.Declaring(freshness.PodsOf(inspection.Listed), w.References())
+	}
+	return nil
 }

@@ -117,7 +117,7 @@ func (g *Gathering) Gather(ctx context.Context, present *v1alpha1.KickRequest) e
 	return g.takeSnapshot(ctx)
 }
 
-// Supply reads a fact that the decision lacks. The caller answers NeedRoom and NeedPeers itself.
+// Supply reads a fact that the decision lacks. The caller answers NeedRoom and the needs about canaries itself.
 func (g *Gathering) Supply(ctx context.Context, need assess.Need) error {
 	switch need {
 	case assess.NeedLive:
@@ -131,7 +131,7 @@ func (g *Gathering) Supply(ctx context.Context, need assess.Need) error {
 		return g.supplyRecords(ctx, &g.Facts.Release, g.Workload, q)
 	case assess.NeedKeys:
 		return g.supplyKeys(ctx)
-	case assess.NeedNothing, assess.NeedRoom, assess.NeedPeers:
+	case assess.NeedNothing, assess.NeedRoom, assess.NeedPeers, assess.NeedCanaryPods:
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/canary"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -20,7 +21,9 @@ type Requests func(context.Context, workload.Key) (*v1alpha1.KickRequest, error)
 // AskPeers takes the workloads that share a source with this one. It answers assess.NeedPeers.
 func (g *Gathering) AskPeers(ctx context.Context, requests Requests) (err error) {
 	self := g.Workload.Key
-	peers := &canary.Peers{Self: self.ID(), Of: map[deps.Source]canary.Shared{}, Copies: map[deps.Source][]canary.Copies{}}
+	peers := &canary.Peers{
+		Self: self.ID(), Of: map[deps.Source]canary.Shared{}, Copies: map[deps.Source][]canary.Copies{}, Pods: map[canary.ID][]freshness.Pod{},
+	}
 	around := &neighbourhood{requests: requests, references: map[workload.Key][]deps.Reference{}}
 	if around.policies, err = g.Scopes.Policies(ctx, self.Namespace); err != nil {
 		return err

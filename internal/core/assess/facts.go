@@ -199,6 +199,8 @@ const (
 	NeedBudgetPods
 	// NeedPeers: the workloads that share a change have to be looked up.
 	NeedPeers
+	// NeedCanaryPods: the Pods of the awaited canaries have to be listed.
+	NeedCanaryPods
 	// NeedHelmRecords: the records of the Helm release have to be read.
 	NeedHelmRecords
 	// NeedKeys: the sources of the unchecked references have to be read.

@@ -35,7 +35,7 @@ type State int
 const (
 	// Aside: the workload needs no restart for the change, or runs no Pod that could try it.
 	Aside State = iota
-	// Behind: the workload is to try the change, and its copy of the source does not have it yet.
+	// Behind: the workload is to try the change, and its copy of the source does not have that content.
 	Behind
 	// Held: the workload needs a restart and cannot have it soon.
 	Held
@@ -62,6 +62,11 @@ type Peer struct {
 	Designated bool
 	// Follows is true if the workload waits for the canary of some change.
 	Follows bool
+	// Crashing is true if its new Pods crash. MovedOn is true if its copy of the source has changed again since its try.
+	Crashing, MovedOn bool
+	// Unlisted is true if its state depends on its Pods, which have yet to be listed. SoakEndsAt is when those Pods may have lasted.
+	Unlisted   bool
+	SoakEndsAt time.Time
 	// Surges is true if old Pods keep serving until new Pods are ready.
 	Surges   bool
 	Replicas int32
@@ -144,9 +149,8 @@ type Lead struct {
 	Places int
 	// Followers counts the workloads that wait.
 	Followers int
-	// SharedBy is that of the trial. Alone is true if no other workload can come to follow.
+	// SharedBy is that of the trial.
 	SharedBy string
-	Alone    bool
 }
 
 // Verdict is the place of one workload in the trials of all changes that its restart brings.
@@ -174,7 +178,7 @@ func Judge(self ID, trials []Trial) Verdict {
 		if i := slices.IndexFunc(canaries, isSelf); i >= 0 && (!failed || canaries[i].tried()) {
 			verdict.Leads = append(verdict.Leads, Lead{
 				Source: trial.Source, Why: canaries[i].Why(), Places: max(1, untried(canaries)), SharedBy: trial.SharedBy,
-				Followers: untried(trial.Peers) - untried(canaries), Alone: trial.SharedBy == "" && len(trial.Peers) == 1,
+				Followers: untried(trial.Peers) - untried(canaries),
 			})
 			continue
 		}

@@ -51,6 +51,7 @@ func (c *Consumer) peer(change freshness.Changes, self bool, q Question) Peer {
 	case try != nil && try.inconclusive() && !q.waives(c.Request): // It stays aside, so that it never displaces the next canary.
 	case try != nil:
 		peer.State, peer.TriedAt = c.outcomeOf(try, q), try.at
+		peer.Crashing = c.Request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing
 	case c.Rollout.Replicas == 0, !self && c.lends():
 	case !self && c.triesUnrecorded(change, q):
 		peer.State, peer.TriedAt = Trying, stored.TimeOf(c.Stamp)
@@ -127,8 +128,11 @@ func (c *Consumer) tryOf(change freshness.Changes) *try {
 	case c.stamped() && inHistory: // A record names only some of its sources.
 		return tryIn(status.History[:1])
 	case c.stamped():
-		succeeded := c.stage() == stored.Succeeded
-		return &try{at: stored.TimeOf(status.CurrentRollout.Stamp), succeeded: succeeded, served: succeeded && c.Rollout.Available}
+		at, succeeded := stored.TimeOf(status.CurrentRollout.Stamp), c.stage() == stored.Succeeded
+		if draft := status.CurrentRollout.Draft; draft != nil { // The restartAt of an Argo Rollout may lie long before its restart.
+			at = draft.StartedAt.Time
+		}
+		return &try{at: at, succeeded: succeeded, served: succeeded && c.Rollout.Available}
 	case c.stillCrashes(change):
 		return &try{at: status.History[0].StartedAt.Time, failed: true}
 	default:

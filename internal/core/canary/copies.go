@@ -34,30 +34,49 @@ type Copy struct {
 	Consumers []Consumer
 }
 
-// trial returns the trial of a change of the own copy among all namespaces. It has no canary if no namespace can try that content.
-func (c Copies) trial(self ID, source deps.Source, at time.Time, q Question) Trial {
+// sharedTrial returns the trial of a change of the own copy among all namespaces. It has no canary if the namespace may choose its own.
+func (p *Peers) sharedTrial(c Copies, source deps.Source, at time.Time, q Question) Trial {
 	trial := Trial{Source: source, ToPass: c.Policy.Canaries, AtOnce: c.Policy.Canaries, SharedBy: c.Policy.Name, Outsider: !c.Own.Supplies}
 	if c.Unseen {
 		return trial
 	}
-	trial.Peers = peersOf(c.candidates(at), self, source, q)
-	// Content that returns gets a new try, and waits for no slower copy: it is usually a rollback.
-	_, returned := c.Own.Record.LastHad(c.Own.Record.Fingerprint)
-	if !returned {
+	candidates := c.candidates(at)
+	trial.Peers = peersOf(candidates, p.Self, source, q)
+	earlier, returned := c.Own.Record.LastHad(c.Own.Record.Fingerprint)
+	if !returned { // Content that returns gets a new try.
 		trial.Peers = append(trial.Peers, c.formerTries(source, q)...)
 	}
-	// Content that only one namespace has is that namespace's own change. A workload that is down has nothing to lose.
+	// KICK may have lost the evidence of a failure with the canary, its request or its copy. So copied content needs evidence of a pass,
+	// unless the workload has run on it before, or is down and has nothing to lose.
 	untried := trial.Outsider && !slices.ContainsFunc(trial.Peers, func(p Peer) bool { return p.State != Aside })
-	if isCopied := len(c.withOwnContent()) > 1; untried && isCopied && q.Available && !returned {
-		trial.Peers = c.behind()
+	isRollback := returned && p.ranOn(earlier, c.Own.Record, source, q)
+	if untried && c.isCopied() && q.Available && !isRollback {
+		if trial.Peers = p.freshPeers(candidates, trial.Peers, source, c.Policy.CanarySoak, q.Now); len(trial.Peers) == 0 {
+			trial.Peers = c.behind()
+		}
 	}
-	followers := c.followersOf(self)
+	followers := c.followersOf(p.Self)
 	for i := range trial.Peers {
 		peer := &trial.Peers[i]
 		peer.Designated = c.Policy.RestrictsCanaries()
 		peer.Labelled = peer.Labelled && !slices.Contains(followers, peer.ID)
 	}
 	return trial
+}
+
+// isCopied reports whether another copy has the own copy's content, or has had it. Any other content is the namespace's own change.
+func (c Copies) isCopied() bool {
+	return len(c.withOwnContent()) > 1 || slices.ContainsFunc(c.All, func(other Copy) bool {
+		_, had := other.Record.LastHad(c.Own.Record.Fingerprint)
+		return had && other.Record != c.Own.Record
+	})
+}
+
+// ranOn reports whether the asking workload ran on the content of an earlier time: KICK found it there, or restarted it successfully.
+func (p *Peers) ranOn(earlier observation.Span, record *observation.Record, source deps.Source, q Question) bool {
+	return earlier.Since.Equal(record.FirstSight) || slices.ContainsFunc(p.Of[source].Consumers, func(c Consumer) bool {
+		return c.ID == p.Self && c.triedWithin(earlier, source, q).State == Passed
+	})
 }
 
 // followersOf lists the workloads of other namespaces that wait for one as their canary. Their labels do not count against it, or it
@@ -128,7 +147,7 @@ func (c *Consumer) triedWithin(span observation.Span, source deps.Source, q Ques
 		if counts := within && !byChance; !named && !counts {
 			continue
 		}
-		peer.State, peer.TriedAt = Failed, cmp.Or(peer.TriedAt, began)
+		peer.State, peer.TriedAt, peer.MovedOn = Failed, cmp.Or(peer.TriedAt, began), true
 		passed := record.Served && record.EndedAt.Time.Before(span.Until)
 		if passed || q.waives(c.Request) {
 			peer.State = Passed
@@ -138,17 +157,17 @@ func (c *Consumer) triedWithin(span observation.Span, source deps.Source, q Ques
 	return peer
 }
 
-// behind lists the possible canaries whose copy still has content that the own copy had earlier.
+// behind lists the workloads that could try the content once their copy has it. If there is none, a peer without a name stands in.
 func (c Copies) behind() (peers []Peer) {
 	for _, other := range c.All {
-		if _, isEarlier := c.Own.Record.LastHad(other.Record.Fingerprint); !isEarlier {
-			continue
-		}
 		for i := range other.Consumers {
 			if consumer := &other.Consumers[i]; consumer.Rollout.Replicas > 0 && !consumer.lends() {
 				peers = append(peers, consumer.in(Behind))
 			}
 		}
+	}
+	if len(peers) == 0 {
+		return []Peer{{State: Behind}}
 	}
 	return peers
 }

@@ -25,6 +25,8 @@ type tenant struct {
 	name, contents string
 	tried          byte
 	passes, paused bool
+	// steadySince is the minute since which a Pod that has the last content without a restart is ready, zero for none.
+	steadySince int
 }
 
 func (n tenant) copy(p policy.Policy) Copy {
@@ -48,7 +50,7 @@ func (n tenant) copy(p policy.Policy) Copy {
 		request.Status.History = []v1alpha1.RestartRecord{restart}
 		request.Status.CurrentRollout = &v1alpha1.Rollout{Stamp: began.Format(time.RFC3339), Issued: true, Covers: sources}
 	}
-	if len(n.contents) == 1 {
+	if record.FirstSight = minute(len(n.name)); len(n.contents) == 1 || n.steadySince > 0 {
 		request = nil
 	}
 	found := Copy{Record: record, Supplies: !p.RestrictsCanaries() || n.name == "staging"}
@@ -69,23 +71,27 @@ func TestWhomACopyWaitsFor(t *testing.T) {
 		others     []tenant
 		want       string
 	}{
-		"equal content has one canary":       {false, "ab", []tenant{{name: "dev", contents: "ab"}}, "dev is due"},
-		"the content has passed":             {false, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b', passes: true}}, goes},
-		"the content has failed":             {false, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b'}}, "dev has failed"},
-		"the failed copy was corrected":      {false, "ab", []tenant{{name: "dev", contents: "abc", tried: 'b'}}, "dev has failed"},
-		"the passed copy has moved on":       {false, "ab", []tenant{{name: "dev", contents: "abc", tried: 'b', passes: true}}, goes},
-		"other content has failed":           {false, "ax", []tenant{{name: "dev", contents: "ab", tried: 'b'}}, leads},
-		"content that returns is tried":      {false, "abab", []tenant{{name: "dev", contents: "aba", tried: 'b'}}, leads},
-		"the canary comes from staging":      {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ab"}}, "staging is due"},
-		"a held canary is awaited there":     {true, "ab", []tenant{{name: "staging", contents: "ab", paused: true}}, "staging is held"},
-		"an outsider passes for nobody":      {true, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b', passes: true}, {name: "staging", contents: "a"}}, "staging is behind"},
-		"an outsider blocks nobody":          {true, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b'}, {name: "staging", contents: "ab", tried: 'b', passes: true}}, goes},
-		"own content waits for no copy":      {true, "ax", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "a"}}, leads},
-		"staging has got other content":      {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ax"}}, leads},
-		"a rollback waits for no copy":       {true, "aba", []tenant{{name: "dev", contents: "aba"}, {name: "staging", contents: "ab"}}, leads},
-		"no canary namespace has the source": {true, "ab", []tenant{{name: "dev", contents: "ab"}}, leads},
+		"equal content has one canary":         {false, "ab", []tenant{{name: "dev", contents: "ab"}}, "dev is due"},
+		"the content has passed":               {false, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b', passes: true}}, goes},
+		"the content has failed":               {false, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b'}}, "dev has failed"},
+		"the failed copy was corrected":        {false, "ab", []tenant{{name: "dev", contents: "abc", tried: 'b'}}, "dev has failed"},
+		"the passed copy has moved on":         {false, "ab", []tenant{{name: "dev", contents: "abc", tried: 'b', passes: true}}, goes},
+		"other content has failed":             {false, "ax", []tenant{{name: "dev", contents: "ab", tried: 'b'}}, leads},
+		"content that returns is tried":        {false, "abab", []tenant{{name: "dev", contents: "aba", tried: 'b'}}, leads},
+		"the canary comes from staging":        {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ab"}}, "staging is due"},
+		"a held canary is awaited there":       {true, "ab", []tenant{{name: "staging", contents: "ab", paused: true}}, "staging is held"},
+		"an outsider passes for nobody":        {true, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b', passes: true}, {name: "staging", contents: "a"}}, "staging is behind"},
+		"an outsider blocks nobody":            {true, "ab", []tenant{{name: "dev", contents: "ab", tried: 'b'}, {name: "staging", contents: "ab", tried: 'b', passes: true}}, goes},
+		"own content waits for no copy":        {true, "ax", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "a"}}, leads},
+		"staging has got other content":        {true, "ab", []tenant{{name: "dev", contents: "ab"}, {name: "staging", contents: "ax"}}, "staging is behind"},
+		"the last of the bad copies waits":     {true, "ab", []tenant{{name: "dev", contents: "abc"}, {name: "staging", contents: "ax"}}, "staging is behind"},
+		"failed content returns":               {true, "abab", []tenant{{name: "staging", contents: "aba", tried: 'b'}}, "staging is behind"},
+		"staging was deployed, and soaks":      {true, "ab", []tenant{{name: "staging", contents: "ab", steadySince: 599}}, "staging is trying"},
+		"staging was deployed, and has lasted": {true, "ab", []tenant{{name: "staging", contents: "ab", steadySince: 500}}, goes},
+		"a rollback waits for no copy":         {true, "aba", []tenant{{name: "dev", contents: "aba"}, {name: "staging", contents: "ab"}}, leads},
+		"no canary namespace has the source":   {true, "ab", []tenant{{name: "dev", contents: "ab"}}, " is behind"},
 	} {
-		restart := v1alpha1.Restart{Canary: 1, SharedSources: []string{"configmap/ca"}}
+		restart := v1alpha1.Restart{Canary: 1, SharedSources: []string{"configmap/ca"}, CanarySoak: &v1alpha1.Duration{Duration: 5 * time.Minute}}
 		if tc.restricted {
 			restart.CanaryNamespaces = &metav1.LabelSelector{}
 		}
@@ -96,15 +102,17 @@ func TestWhomACopyWaitsFor(t *testing.T) {
 			own.Consumers = nil
 		}
 		copies := Copies{Policy: p, Own: own, All: []Copy{own}}
+		pods := map[ID][]freshness.Pod{}
 		for _, other := range tc.others {
+			pods[ID{Namespace: other.name, Kind: v1alpha1.Deployment, Name: "web"}] = []freshness.Pod{{Health: freshness.Health{SteadySince: minute(other.steadySince)}}}
 			copies.All = append(copies.All, other.copy(p))
 		}
 		self := local.Consumers[0]
-		peers := &Peers{Self: self.ID, Of: map[deps.Source]Shared{bundle: local}, Copies: map[deps.Source][]Copies{bundle: {copies}}}
+		peers := &Peers{Self: self.ID, Of: map[deps.Source]Shared{bundle: local}, Copies: map[deps.Source][]Copies{bundle: {copies}}, Pods: pods}
 		verdict := peers.Place(Question{Scope: self.Scope, Brings: freshness.Changes{bundle: self.ChangedAt}, Available: true, Now: minute(600)})
 		got := goes
 		if len(verdict.Awaited) > 0 {
-			states := map[State]string{Behind: "is behind", Held: "is held", Due: "is due", Failed: "has failed"}
+			states := map[State]string{Behind: "is behind", Held: "is held", Due: "is due", Trying: "is trying", Failed: "has failed"}
 			got = fmt.Sprint(verdict.Awaited[0].Namespace, " ", states[verdict.Awaited[0].State])
 		} else if len(verdict.Leads) > 0 {
 			got = leads

@@ -85,12 +85,10 @@ func (f *Forecast) Across(source deps.Source) Order {
 // Orders lists the orders in which a workload would wait for a canary: those within a namespace, and those of the shared sources.
 func (f *Forecast) Orders() (local, shared []Order) {
 	for _, source := range f.Sources() {
-		withoutCanary := f.Policy.Shares(source)
-		if withoutCanary {
-			order := f.Across(source)
-			shared, withoutCanary = append(shared, order), len(order.First) == 0
+		if f.Policy.Shares(source) {
+			shared = append(shared, f.Across(source))
 		}
-		isLocal := func(p policy.Policy) bool { return withoutCanary || !p.Shares(source) }
+		isLocal := func(p policy.Policy) bool { return !p.Shares(source) }
 		peers, places, concerned := map[string][]Peer{}, map[string]int{}, map[string]bool{}
 		for _, p := range f.consumers[source] {
 			if in := p.Namespace; p.takesPart {

@@ -26,7 +26,7 @@ func TestAForecastNamesWhoGoesFirst(t *testing.T) {
 		"each namespace has a canary":   {policy: separate, suppliers: []string{"a", "b"}, local: []string{"a+1", "b+1"}},
 		"copies have one":               {policy: sharing, suppliers: []string{"a", "b"}, shared: []string{"a+3"}},
 		"it comes from a supplier":      {policy: sharing, suppliers: []string{"b"}, shared: []string{"b+3"}},
-		"no supplier consumes the copy": {policy: sharing, local: []string{"a+1", "b+1"}},
+		"no supplier consumes the copy": {policy: sharing},
 		"the policy asks for no canary": {policy: policy.Policy{Name: "all", Cluster: true}, suppliers: []string{"a", "b"}},
 		"a KickPolicy keeps its own too": {
 			policy: sharing, beside: []policy.Policy{{Name: "own", Canaries: 1}}, suppliers: []string{"b"},

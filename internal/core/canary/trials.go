@@ -21,6 +21,8 @@ type Peers struct {
 	Of   map[deps.Source]Shared
 	// Copies holds the sources that cluster policies share between namespaces, once for each such policy.
 	Copies map[deps.Source][]Copies
+	// Pods holds the Pods of the canaries that were Unlisted.
+	Pods map[ID][]freshness.Pod
 }
 
 // Shared is a source with its managed consumers.
@@ -58,9 +60,9 @@ func (p *Peers) Place(q Question) Verdict {
 				if !q.Scope.Where(isIt).Managed() {
 					continue // An override bypasses the policy.
 				}
-				trial := copies.trial(p.Self, source, at, q)
+				trial := p.sharedTrial(copies, source, at, q)
 				if len(trial.canaries()) == 0 && !copies.Unseen {
-					continue // No canary namespace can try this content.
+					continue // The namespace chooses its own canaries.
 				}
 				trials, unseen = append(trials, trial), unseen || copies.Unseen
 				local.Scope = local.Scope.Where(func(other policy.Policy) bool { return !isIt(other) })

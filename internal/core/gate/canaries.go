@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
@@ -27,18 +28,27 @@ func canaries(input Input) *Block {
 		block.Canary, block.CanaryUID = "", first.UID
 		name, why, proceed = canary.Elsewhere, ", which is copied between namespaces", verdict.Self.String()
 	}
+	if first.SoakEndsAt.After(input.Now) {
+		block.RecheckAt = instant.Earliest(block.RecheckAt, first.SoakEndsAt)
+	}
 	switch {
 	case first.State == canary.Behind:
 		block.Wait = stored.AwaitingCopy
-		block.Message = fmt.Sprintf("several copies of the %s have this content, and the copies in the policy's canaryNamespaces do "+
-			"not have it yet; %s has to try it first", source, name)
+		block.Message = fmt.Sprintf("other namespaces have had this content of the %s too, so %s has to try it first; no running workload "+
+			"in the policy's canaryNamespaces uses that content yet", source, name)
+	case first.MovedOn && verdict.Failed():
+		block.Wait = stored.CanaryFailed
+		block.Message = fmt.Sprintf("the %s in this namespace still has content that %s did not pass; the canary's own copy has changed "+
+			"since, so update this copy too", source, name)
 	case verdict.Failed():
 		block.Wait = stored.CanaryFailed
 		block.Message = fmt.Sprintf("%[1]s failed with the change of %[2]s; correct the %[2]s, repair the canary, "+
-			"or go on regardless: kubectl kick proceed -n %[3]s %[4]s", name, source, input.Namespace, proceed)
+			"or let all its followers go on regardless: kubectl kick proceed -n %[3]s %[4]s", name, source, input.Namespace, proceed)
 		if input.Scope.ClusterAsksForCanaries() {
 			block.Message += " --override"
 		}
+	case first.Crashing:
+		block.Message = fmt.Sprintf("the new Pods of %s crash with the change of %s; correct the %[2]s if it is the cause", name, source)
 	default:
 		block.Message = fmt.Sprintf("%s goes first with the change of %s%s", name, source, why)
 	}

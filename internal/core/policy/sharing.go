@@ -22,7 +22,11 @@ func (p *Policy) parseSharing(restart *v1alpha1.Restart) (faults field.ErrorList
 		return field.ErrorList{field.Forbidden(sharedSourcesPath, "has no effect without canaries; add spec.restart.canary: 1")}
 	}
 	for i, entry := range restart.SharedSources {
-		if source, typo := deps.ParseEntry(strings.TrimSpace(entry)); typo != "" {
+		source, typo := deps.ParseEntry(strings.TrimSpace(entry))
+		if strings.Contains(entry, ",") {
+			typo = "has a comma; write each source as an item of the list, such as [configmap/ca, secret/db]"
+		}
+		if typo != "" {
 			faults = append(faults, field.Invalid(sharedSourcesPath.Index(i), entry, typo))
 		} else {
 			p.SharedSources = append(p.SharedSources, source)

@@ -23,6 +23,7 @@ func TestSharedSourcesAreReadOrRefusedWithWhatToWrite(t *testing.T) {
 		"as kubectl names them": {v1alpha1.Restart{Canary: 1, SharedSources: []string{"cm/ca", " Secret/db "}}, "[ConfigMap/ca Secret/db]", ""},
 		"no kind":               {v1alpha1.Restart{Canary: 1, SharedSources: []string{"cm/ca", "db"}}, "[ConfigMap/ca]", "write secret/db or configmap/db"},
 		"a pattern":             {v1alpha1.Restart{Canary: 1, SharedSources: []string{"secret/db-*"}}, "[]", "sharedSources[0]"},
+		"a comma":               {v1alpha1.Restart{Canary: 1, SharedSources: []string{"cm/ca,secret/db"}}, "[]", "as an item of the list"},
 		"no canary":             {v1alpha1.Restart{SharedSources: bundle}, "[]", "add spec.restart.canary: 1"},
 		"namespaces alone":      {v1alpha1.Restart{Canary: 1, CanaryNamespaces: staging}, "[]", "list them in spec.restart.sharedSources"},
 		"an invalid selector":   {v1alpha1.Restart{Canary: 1, SharedSources: bundle, CanaryNamespaces: invalid}, "[]", "canaryNamespaces.matchLabels"},

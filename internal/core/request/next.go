@@ -51,7 +51,7 @@ type Step struct {
 	Checked freshness.Changes
 	// Claim is what the restart counts against. It is valid for NeedRoom too.
 	Claim gate.Claim
-	// Awaited are the canaries that the request waits for.
+	// Awaited are the canaries that the request waits for. It is valid for NeedCanaryPods too.
 	Awaited []canary.Peer
 	// Departing names the terminating Pod whose end calls for the next decision, empty for none.
 	Departing string
@@ -225,7 +225,7 @@ func (d decision) follow() Step {
 func (d decision) soak() Step {
 	message := fmt.Sprintf("this workload is a canary, so its new Pods have to stay ready for %s", d.facts.Scope.CanarySoak())
 	if pod := d.Soak.Restarted; pod != "" {
-		message += "; a container of Pod " + pod + " has restarted, which begins that time again"
+		message += "; a container of Pod " + pod + " has restarted, so that time starts again"
 	}
 	switch {
 	case d.Stamp != assess.OnTemplate || !d.Stage.Executing():

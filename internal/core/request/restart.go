@@ -52,13 +52,15 @@ func (r restart) try() Step {
 
 // lacking names the next fact that the gate needs, given its answer so far. Facts that cost requests or concern other workloads are
 // gathered only for a restart that nothing else holds.
-func (r restart) lacking(block *gate.Block) assess.Need {
+func (r restart) lacking(block *gate.Block, place canary.Verdict) assess.Need {
 	facts := r.facts
 	doubtful := func(budget disruption.Budget) bool { return budget.Doubtful(r.Rollout) }
 	recordsUnread := !facts.Release.Supplied && !facts.Release.ByRequest
 	switch {
 	case block != nil && block.Reason == v1alpha1.ReasonHelmInProgress && recordsUnread:
 		return assess.NeedHelmRecords
+	case slices.ContainsFunc(place.Awaited, func(peer canary.Peer) bool { return peer.Unlisted }):
+		return assess.NeedCanaryPods
 	case block != nil:
 		return assess.NeedNothing
 	case len(facts.Unchecked) > 0:
@@ -75,9 +77,9 @@ func (r restart) lacking(block *gate.Block) assess.Need {
 // pass takes a restart through the gate.
 func (r restart) pass(input gate.Input) Step {
 	facts, block := r.facts, gate.Evaluate(input)
-	switch need := r.lacking(block); {
+	switch need := r.lacking(block, input.Canaries); {
 	case need != assess.NeedNothing:
-		return Step{Need: need}
+		return Step{Need: need, Awaited: input.Canaries.Awaited}
 	case block != nil:
 		return r.hold(block, input)
 	case r.Rollout.Paused:
@@ -135,12 +137,12 @@ func (r restart) mayBeCanary(place canary.Verdict) bool {
 	if r.Restart != nil && r.Restart.Soaking {
 		return true
 	}
+	if r.facts.Peers != nil && len(place.Awaited) == 0 {
+		return len(place.Leads) > 0
+	}
 	takesPart := r.facts.Scope.Canaries() > 0 || r.facts.Labelled
 	bringsSource := len(r.Brings.Without(freshness.Coverage{Changes: stored.Wish(r.facts.Manual)})) > 0
-	if r.facts.Peers == nil || len(place.Awaited) > 0 {
-		return takesPart && bringsSource
-	}
-	return slices.ContainsFunc(place.Leads, func(lead canary.Lead) bool { return !lead.Alone })
+	return takesPart && bringsSource
 }
 
 func coversTheSame(last, next *v1alpha1.Rollout) bool {

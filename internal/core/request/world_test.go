@@ -117,7 +117,7 @@ func (w *world) decide() request.Step {
 	for range 7 {
 		step := request.Next(w.status, facts, w.settings, w.now)
 		switch step.Need {
-		case assess.NeedBudgetPods, assess.NeedPeers, assess.NeedHelmRecords, assess.NeedKeys:
+		case assess.NeedBudgetPods, assess.NeedPeers, assess.NeedCanaryPods, assess.NeedHelmRecords, assess.NeedKeys:
 			panic("these tests have no budgets, canaries, releases or large sources")
 		case assess.NeedLive:
 			facts.Live = true

@@ -1,6 +1,10 @@
 package stored
 
-import "github.com/kick-dev/kick/api/v1alpha1"
+import (
+	"slices"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
 
 // Wait is a reason why the gate blocks a restart, with all that follows from that reason. A link of the gate blocks with one of the
 // values below. They are declared here because the gate itself reads the stages of other requests, to find canaries.
@@ -41,7 +45,8 @@ func CanaryWait(gate *v1alpha1.Gate) (Wait, bool) {
 	if gate == nil {
 		return Wait{}, false
 	}
-	return waits[gate.Reason], gate.Canary != "" || gate.CanaryUID != ""
+	found := waits[gate.Reason]
+	return found, slices.Contains([]Wait{AwaitingCanary, AwaitingCopy, CanaryFailed}, found)
 }
 
 // waits finds a wait by the reason in a status.

@@ -19,6 +19,8 @@ type Copies struct {
 	// ReachWithout and ReachWith count the namespaces that a bad change would reach, without and with that entry.
 	ReachWithout int `json:"reachWithout"`
 	ReachWith    int `json:"reachWith"`
+	// CanariesFirst is true if that count needs the copies in canaryNamespaces to change first, or within the quiet period.
+	CanariesFirst bool `json:"canariesFirst,omitempty"`
 	// First are the canaries with that entry, and Why says what makes the first one a canary.
 	First []string `json:"first,omitempty"`
 	Why   string   `json:"why,omitempty"`
@@ -31,7 +33,8 @@ func copiesOf(forecast *canary.Forecast) []Copies {
 		order := forecast.Across(source)
 		copies := Copies{Source: source.String(), Shared: forecast.Policy.Shares(source)}
 		copies.ReachWithout = countNamespaces(slices.Concat(order.First, order.Then))
-		copies.ReachWith = cmp.Or(countNamespaces(order.First), copies.ReachWithout)
+		copies.ReachWith = countNamespaces(order.First)
+		copies.CanariesFirst = copies.Shared && forecast.Policy.RestrictsCanaries()
 		for _, peer := range order.First {
 			copies.First, copies.Why = append(copies.First, peer.Qualified()), order.First[0].Why()
 		}
@@ -86,8 +89,11 @@ func (c Copies) write(w *text.Writer) {
 		w.Line("    not shared: if these are copies, add %s to spec.restart.sharedSources, with spec.restart.canary: 1 or more",
 			strings.ToLower(c.Source))
 	case len(c.First) == 0:
-		w.Line("    Warning: no consumer in canaryNamespaces can go first, so each namespace would have its own canary")
+		w.Line("    Warning: no consumer in canaryNamespaces can go first, so the restarts for a copied change would wait for ever")
 	default:
 		w.Line("    shared: first %s, because %s", words.Some(c.First), c.Why)
+	}
+	if c.CanariesFirst {
+		w.Line("    update the copies in canaryNamespaces first: a namespace that gets new content before any other does not wait")
 	}
 }

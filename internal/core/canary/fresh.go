@@ -1,0 +1,41 @@
+package canary
+
+import (
+	"slices"
+	"time"
+
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/instant"
+)
+
+// freshPeers makes canaries of the workloads whose Pods have a change without a restart by KICK, as after a deploy or an eviction. No
+// request follows their soak, so their Pods have to show it. The peers say which of the candidates could prove the change.
+func (p *Peers) freshPeers(candidates []candidate, peers []Peer, source deps.Source, soak time.Duration, now time.Time) (fresh []Peer) {
+	for _, c := range candidates {
+		proves := slices.ContainsFunc(peers, func(peer Peer) bool { return peer.ID == c.ID })
+		if !proves || c.Rollout.Replicas == 0 || c.lends() {
+			continue
+		}
+		peer := c.in(Trying)
+		pods, listed := p.Pods[c.ID]
+		peer.Unlisted, peer.SoakEndsAt = !listed, soakEnd(pods, soak)
+		peer.Crashing = slices.ContainsFunc(pods, func(pod freshness.Pod) bool { return pod.Crashing })
+		aboutToGetRequest := c.Request == nil && freshness.ReadBefore(source, c.change, pods)
+		if lasted := !peer.SoakEndsAt.IsZero() && !now.Before(peer.SoakEndsAt); lasted && !peer.Crashing && !aboutToGetRequest {
+			peer.State = Passed
+		}
+		fresh = append(fresh, peer)
+	}
+	return fresh
+}
+
+// soakEnd returns when the first of the Pods will have stayed ready for the soak, zero if none is ready.
+func soakEnd(pods []freshness.Pod, soak time.Duration) (end time.Time) {
+	for _, pod := range pods {
+		if !pod.Terminating() && !pod.SteadySince.IsZero() {
+			end = instant.Earliest(end, pod.SteadySince.Add(soak+time.Second)) // The timestamps of Pods have whole seconds.
+		}
+	}
+	return end
+}
