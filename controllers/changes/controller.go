@@ -173,6 +173,9 @@ func (c *Controller) observe(
 		return next, c.store(ctx, key, record, next, consumers)
 	}
 	c.Ledger.Note(key, *record, *next)
+	if !next.LastWrite.Equal(record.LastWrite) {
+		c.Flusher.Schedule() // Only the stored record tells the plugin that this write has kept the content.
+	}
 	if c.Now().Sub(next.ChangedAt) < 2*calm {
 		c.Restarts.WakeConsumers(ctx, key) // A restart for the recent change may be waiting for this read.
 	}

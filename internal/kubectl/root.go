@@ -32,7 +32,7 @@ func Run(ctx context.Context, version string, streams genericiooptions.IOStreams
 	streams.Out, streams.ErrOut = plain{streams.Out}, plain{streams.ErrOut}
 	root := newRoot(version, streams)
 	root.SetArgs(arguments)
-	err := root.ExecuteContext(ctx)
+	err := root.ExecuteContext(logr.NewContext(ctx, logr.Discard())) // client-go would log a response that a timeout cuts off.
 	switch {
 	case err == nil:
 		return 0

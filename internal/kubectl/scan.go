@@ -33,7 +33,7 @@ func newScan(p *plugin) *cobra.Command {
 			if err := write(s.Out, as, report, func(out io.Writer) error { return report.WriteTable(out, as == formatWide) }); err != nil {
 				return err
 			}
-			if exitCode && !report.Verified() {
+			if passed := report.Verified() && report.Pods > 0; exitCode && !passed {
 				return errFindings
 			}
 			return nil
@@ -42,7 +42,7 @@ func newScan(p *plugin) *cobra.Command {
 	flags := cmd.Flags()
 	flags.BoolVarP(&everywhere, "all-namespaces", "A", false, "Look at all namespaces")
 	flags.StringVarP(&selector, "selector", "l", "", "Check the Pods with these labels")
-	flags.BoolVar(&exitCode, "exit-code", false, "Exit with 1 if a Pod may have an old value, or if something could not be checked")
+	flags.BoolVar(&exitCode, "exit-code", false, "Exit with 1 if a Pod may have an old value, if something could not be checked, or if there is no Pod")
 	formatFlag(cmd, &as, formatText, formatWide, formatJSON, formatYAML)
 	return cmd
 }

@@ -63,7 +63,7 @@ func parseQuery(command string, arguments []string) (query scan.Query, err error
 func checkExists(query scan.Query, report *scan.Report) error {
 	switch {
 	case query.Pod != "" && report.Pods == 0:
-		return fmt.Errorf("pod/%s is not in %s, or has finished", query.Pod, report.Where())
+		return fmt.Errorf("pod/%s is not in %s, or has finished", query.Pod, report.Anywhere())
 	case query.Pod != "", len(report.Unseen) > 0, slices.ContainsFunc(report.Sources, func(s scan.Source) bool { return !s.Missing }):
 		return nil
 	}
@@ -74,9 +74,9 @@ func checkExists(query scan.Query, report *scan.Report) error {
 		}
 	}
 	if len(owners) > 0 {
-		return fmt.Errorf("%s was not found in %s, but is used by %s", query.Source.Entry(), report.Where(), words.Some(owners))
+		return fmt.Errorf("%s was not found in %s, but is used by %s", query.Source.Entry(), report.Anywhere(), words.Some(owners))
 	}
-	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.Entry(), report.Where())
+	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.Entry(), report.Anywhere())
 }
 
 // explainScanned explains a source or a Pod. A deleted source is worth an explanation while Pods refer to it.

@@ -51,9 +51,11 @@ func waitForSource(ctx context.Context, s *session, options waitOptions, argumen
 			return listError("cannot check which Pods have an old value of "+name+" in "+report.Where(), report.Unseen)
 		}
 		progress := progressOf(report, since)
-		if missing := checkExists(query, report); missing != nil && shown == nil {
+		switch missing := checkExists(query, report); {
+		case missing == nil:
+		case shown == nil:
 			return missing
-		} else if missing != nil { // It may be on its way back, as with kubectl replace --force.
+		case progress.pods > 0, !since.IsZero(): // It may be on its way back, as with kubectl replace --force.
 			progress.pending = append(progress.pending, missing.Error())
 		}
 		if progress.over() {
@@ -146,11 +148,11 @@ func (p sourceProgress) conclude(s *session, name string, report *scan.Report, o
 	}
 	switch {
 	case p.pods == 0:
-		s.say("%s: nothing to wait for: no running Pod in %s refers to it", name, report.Where())
+		s.say("%s: nothing to wait for: no running Pod in %s refers to it", name, report.Anywhere())
 	case len(p.assumed) > 0:
 		s.say("%s: nothing is left to wait for, but not every Pod is verified; --strict fails in this case", name)
 	default:
-		s.say("%s: no Pod in %s has an old value (%s checked)", name, report.Where(), words.Count(p.pods, "Pod", "Pods"))
+		s.say("%s: no Pod in %s has an old value (%s checked)", name, report.Anywhere(), words.Count(p.pods, "Pod", "Pods"))
 	}
 	return nil
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/rollout"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
 // waitOn checks the Deployment web, which reads eight Secrets, three times and returns the output.
@@ -72,7 +73,7 @@ func manager(arguments ...string) *appsv1.Deployment {
 
 func TestWaitingSaysOnceWhatItWaitsFor(t *testing.T) {
 	out, err := waitOn(t, manager("--watch-namespaces=bank,shop"))
-	if err == nil || out != "KICK has yet to read the Secret a\n" {
+	if err == nil || out != "KICK has yet to read the Secret a"+inspect.IfUnread+"\n" {
 		t.Errorf("it says\n%s%v", out, err)
 	}
 }

@@ -43,6 +43,8 @@ type waiter struct {
 	redirected bool
 	// awaited holds the awaited changes. It is nil until KICK has read all versions in written.
 	awaited *assess.Observed
+	// readings are those that awaited was made of.
+	readings []facts.Reading
 }
 
 // checkWatched fails if no KICK watches the namespace, because the wait would never end.
@@ -176,10 +178,10 @@ func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload, in
 	}
 	for _, reading := range readings {
 		if !w.reached(reading, runs) {
-			return fmt.Sprintf("KICK has yet to read the %s %s", reading.Source.Kind, reading.Source.Name), nil
+			return fmt.Sprintf("KICK has yet to read the %s %s%s", reading.Source.Kind, reading.Source.Name, inspect.IfUnread), nil
 		}
 	}
-	w.awaited = facts.ObservedIn(readings)
+	w.awaited, w.readings = facts.ObservedIn(readings), readings
 	return "", nil
 }
 
@@ -189,14 +191,15 @@ func (w *waiter) startOver(missing string) (line string) {
 	return v1alpha1.ReasonMissingSource + ": new Pods cannot start without " + missing
 }
 
-// reached reports whether KICK has read the awaited version of a source or a later one. KICK records a change of content at once.
-// It does not record a change of labels or annotations, so the record may keep an older version for good.
+// reached reports whether KICK has read the awaited version of a source or a later one. KICK records each write by an owner of content.
+// It does not record the labels and annotations of others, so the record may keep an older version for good.
 func (w *waiter) reached(reading facts.Reading, runs bool) bool {
 	version, awaited := w.written[reading.Source]
 	if order, err := resourceversion.CompareResourceVersion(reading.Read, version); !awaited || err == nil && order >= 0 {
 		return true
 	}
-	return reading.Read != "" && runs && w.cluster.Now().After(w.writtenAt.Add(inspect.AssumeReadAfter))
+	recorded := reading.Read != "" && !reading.WrittenAt.After(reading.ReadAt)
+	return recorded && runs && w.cluster.Now().After(w.writtenAt.Add(inspect.AssumeReadAfter))
 }
 
 // conclude prints the assessment of the awaited changes. Later changes do not count.
@@ -209,7 +212,7 @@ func (w *waiter) conclude(input explain.Input) (checkResult, error) {
 	review := assess.Of(status, &awaited, input.Settings.TTL, w.cluster.Now()).Review()
 	switch delivery := review.Delivery(); {
 	case delivery == assess.Delivered:
-		return delivered(input, review), nil
+		return delivered(input, review, w.readings), nil
 	case delivery == assess.Undeliverable:
 		return checkResult{}, fmt.Errorf("the restart of %s failed: %s", shown(w.key), progress(input.Request))
 	case status != nil && !status.Phase.Terminal():

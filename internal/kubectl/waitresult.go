@@ -2,11 +2,14 @@ package kubectl
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
@@ -25,11 +28,30 @@ type checkResult struct {
 	proof, line string
 }
 
-func delivered(input explain.Input, review assess.Review) checkResult {
-	return checkResult{
+func delivered(input explain.Input, review assess.Review, readings []facts.Reading) checkResult {
+	result := checkResult{
 		over: true, excepted: review.Except.Any(), assumed: review.Assumed, leftOut: input.LeftOut(), unfollowed: review.Unfollowed,
 		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: review.Sentence(),
 	}
+	for _, reading := range readings {
+		if !result.excepted && lacksOtherKeys(&input.Facts, reading) {
+			result.excepted = true
+			result.line = "KICK follows only the keys that the template reads, and a Pod that is older than the last change reads others: " +
+				"check it with kubectl kick wait " + reading.Source.Entry()
+		}
+	}
+	return result
+}
+
+// lacksOtherKeys reports whether a Pod may lack a change that does not concern the template, under granularity Key.
+func lacksOtherKeys(known *assess.Facts, reading facts.Reading) bool {
+	template, changes := deps.Find(known.References, reading.Source), freshness.Changes{reading.Source: reading.LastChange}
+	pods := slices.DeleteFunc(slices.Clone(known.Pods), func(pod freshness.Pod) bool {
+		return !slices.ContainsFunc(pod.Fetches, func(fetch deps.Reference) bool { return fetch.Exceeds(template) })
+	})
+	line := freshness.Check(freshness.Evidence{Snapshot: freshness.Snapshot{Pods: pods}}, changes).Of(changes)[0]
+	lacks := !line.InPods || len(line.Terminating) > 0
+	return lacks && reading.LastChange.After(reading.ChangedAt)
 }
 
 // tell ends a wait that began at some time. It claims nothing for a source that KICK has not judged.

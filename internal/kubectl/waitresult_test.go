@@ -10,6 +10,7 @@ import (
 	testingclock "k8s.io/utils/clock/testing"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
@@ -69,5 +70,45 @@ func TestWaitClaimsNothingForSourcesThatKICKHasNotJudged(t *testing.T) {
 				t.Errorf("with --strict: %v", err)
 			}
 		})
+	}
+}
+
+func TestWaitDoubtsAPodThatReadsOtherKeysThanItsTemplate(t *testing.T) {
+	noon, db := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC), deps.Source{Kind: v1alpha1.Secret, Name: "db"}
+	for name, tc := range map[string]struct {
+		key     string
+		reading facts.Reading
+		doubts  bool
+	}{
+		"another key":                     {"a", facts.Reading{Source: db, LastChange: noon.Add(time.Hour)}, true},
+		"the template's key":              {"b", facts.Reading{Source: db, LastChange: noon.Add(time.Hour)}, false},
+		"a change before the Pod":         {"a", facts.Reading{Source: db, LastChange: noon.Add(-time.Hour)}, false},
+		"a change that KICK has examined": {"a", facts.Reading{Source: db, LastChange: noon.Add(time.Hour), ChangedAt: noon.Add(time.Hour)}, false},
+	} {
+		pod := freshness.Pod{ScheduledAt: noon, Fetches: []deps.Reference{{Source: db, Keys: []string{tc.key}}}}
+		w := &waiter{
+			cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon))},
+			awaited: &assess.Observed{}, readings: []facts.Reading{tc.reading},
+		}
+		seen, err := w.conclude(explain.Input{Facts: assess.Facts{
+			Scope: policy.Scope{Policies: []policy.Policy{{}}}, References: []deps.Reference{{Source: db, Keys: []string{"b"}}},
+			Snapshot: freshness.Snapshot{Pods: []freshness.Pod{pod}},
+		}})
+		if err != nil || !seen.over || strings.Contains(seen.doubt(), "wait secret/db") != tc.doubts {
+			t.Errorf("%s: %+v, %v", name, seen, err)
+		}
+	}
+}
+
+func TestTimeDoesNotProveThatKICKHasReadAWriteOfContent(t *testing.T) {
+	noon := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	w := &waiter{
+		cluster: &connection.Cluster{Clock: servertime.New(testingclock.NewFakePassiveClock(noon.Add(time.Hour)))},
+		written: map[deps.Source]string{{}: "30"}, writtenAt: noon,
+	}
+	for readAt, want := range map[time.Time]bool{noon: true, noon.Add(-time.Second): false} {
+		if got := w.reached(facts.Reading{Read: "20", WrittenAt: noon, ReadAt: readAt}, true); got != want {
+			t.Errorf("with a record of %s: %t", readAt, got)
+		}
 	}
 }

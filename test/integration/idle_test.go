@@ -102,7 +102,9 @@ var _ = Describe("KICK with nothing to do", func() {
 			round++
 			touch(ctx, round, fresh...)
 			touch(ctx, round, kicked...)
-			touch(ctx, round, bystander, db, cfg, everything(namespace))
+			touch(ctx, round, bystander, everything(namespace))
+			labelAsAnother(ctx, db)
+			labelAsAnother(ctx, cfg)
 			return passes(ctx) - before
 		}).WithContext(ctx).Should(BeNumerically(">=", 100))
 		Expect(kickWrote(namespace, mark)).To(BeEmpty())

@@ -10,7 +10,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -191,7 +190,7 @@ var _ = Describe("kubectl kick explain", func() {
 		w, db := deployment(namespace, "web", envFromSecret("db")), secret(namespace, "db", "1")
 		adopted(ctx, namespace, db, w)
 		version := settledLedger(ctx, namespace)
-		change(ctx, db, func(s *corev1.Secret) { s.Annotations = map[string]string{"example.com/refreshed": "true"} })
+		labelAsAnother(ctx, db)
 		Eventually(func() explain.Action { return explained(ctx, w).Decision.Action }).WithContext(ctx).Should(Equal(explain.ActionNothing))
 		Expect(ledgerVersion(ctx, namespace)).To(Equal(version), "the write is not on record")
 		restarted(ctx, 0, w)

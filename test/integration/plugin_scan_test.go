@@ -5,6 +5,7 @@ package integration
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -12,6 +13,7 @@ import (
 	"os"
 	"path"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -74,7 +76,7 @@ func podsStarted(ctx context.Context, namespace string, count int) {
 // labelAsAnother labels a source under a field manager that owns no content.
 func labelAsAnother(ctx context.Context, source client.Object) {
 	GinkgoHelper()
-	patch := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"labels":{"team":"shop"}}}`))
+	patch := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"labels":{"after":"`+source.GetResourceVersion()+`"}}}`))
 	Expect(k8s.Patch(ctx, source, patch, client.FieldOwner("labeller"))).To(Succeed())
 }
 
@@ -120,8 +122,10 @@ var _ = Describe("kubectl kick scan", func() {
 	It("goes by the ledger, which tells a label from a change", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		labelAsAnother(ctx, source)
+		nextSecond()
 		label(ctx, source, "touched", "yes")
 		Expect(shows(ctx, "scan", "-n", namespace)).NotTo(ContainSubstring("deployment/web"))
+		Eventually(func() error { _, _, err := kick(ctx, "scan", "-n", namespace, "--exit-code"); return err }).WithContext(ctx).Should(Succeed())
 		night, _ := nextNight()
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
 		policyHasOpenings(ctx, namespace)
@@ -203,15 +207,21 @@ func policyHasOpenings(ctx context.Context, namespace string) {
 	}).WithContext(ctx).ShouldNot(BeEmpty())
 }
 
-// formatsOfSources runs the plugin through a proxy, and returns the preferred format of each request for sources. The audit log has none.
-func formatsOfSources(ctx context.Context, arguments []string) (formats []string) {
+// forwarder passes requests on to the testbed's API server.
+func forwarder() http.Handler {
 	GinkgoHelper()
 	server, err := url.Parse(bed.RESTConfig().Host)
 	Expect(err).NotTo(HaveOccurred())
 	forward := httputil.NewSingleHostReverseProxy(server)
 	forward.Transport, err = rest.TransportFor(bed.RESTConfig())
 	Expect(err).NotTo(HaveOccurred())
-	asked := make(chan string, 100)
+	return forward
+}
+
+// formatsOfSources runs the plugin through a proxy, and returns the preferred format of each request for sources. The audit log has none.
+func formatsOfSources(ctx context.Context, arguments []string) (formats []string) {
+	GinkgoHelper()
+	forward, asked := forwarder(), make(chan string, 100)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, "/secrets") || path.Base(r.URL.Path) == "configmaps" {
 			preferred, _, _ := strings.Cut(r.Header.Get("Accept"), ",")
@@ -256,6 +266,68 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		Expect(out).To(And(ContainSubstring("has an old value ("), ContainSubstring("Not checked"), Not(ContainSubstring("safe"))))
 	}, NodeTimeout(patience*2))
 
+	It("sees the removal of a key without the ledger, for every consumer", func(ctx SpecContext) {
+		namespace, source, _ := adoptedWeb(ctx)
+		editor := member(ctx, namespace, "edith", "edit")
+		setKey(ctx, source, "former", new("1"))
+		wait := append(editor, "wait", "secret/db", "-n", namespace, "--strict", "--timeout")
+		shows(ctx, append(wait, patience.String())...)
+		nextSecond()
+		bare := barePod(namespace, "bare", envFromSecret("db"))
+		create(ctx, bare)
+		Eventually(func() corev1.PodPhase { refresh(ctx, bare); return bare.Status.Phase }).WithContext(ctx).Should(Equal(corev1.PodRunning))
+		nextSecond()
+		setKey(ctx, source, "former", nil)
+		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(ContainSubstring("pod/bare: old"))
+		Eventually(func() map[string]scan.State { return scanned(ctx, append(editor, "scan", "-n", namespace)...) }).
+			WithContext(ctx).Should(HaveKeyWithValue("secret/db pod/bare", scan.Old))
+	}, NodeTimeout(patience*2))
+
+	It("prints no log line when its timeout cuts off an answer", func(ctx SpecContext) {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.Contains(r.URL.Path, "/namespaces/shop/") {
+				forwarder().ServeHTTP(w, r)
+				return
+			}
+			w.(http.Flusher).Flush()
+			<-r.Context().Done()
+		}))
+		defer server.Close()
+		Expect(refuses(ctx, "wait", "secret/db", "-n", "shop", "--timeout", "2s", "--kubeconfig", os.DevNull, "--server", server.URL)).
+			To(Equal("error: timed out waiting for secret/db\n"))
+	}, NodeTimeout(patience))
+
+	It("ends when the source and its last consumer are deleted", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		db, bare := secret(namespace, "db", "1"), barePod(namespace, "bare", envFromSecret("db"))
+		create(ctx, db, bare)
+		podsStarted(ctx, namespace, 1)
+		rewrite(ctx, db, "2")
+		var reads atomic.Int32
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			defer GinkgoRecover()
+			if strings.HasSuffix(r.URL.Path, "/secrets/db") && reads.Add(1) == 2 {
+				Expect(errors.Join(k8s.Delete(ctx, db), k8s.Delete(ctx, bare))).To(Succeed())
+			}
+			forwarder().ServeHTTP(w, r)
+		}))
+		defer server.Close()
+		Expect(shows(ctx, "wait", "secret/db", "-n", namespace, "--kubeconfig", os.DevNull, "--server", server.URL)).
+			To(ContainSubstring("nothing to wait for"))
+	}, NodeTimeout(patience))
+
+	It("counts what a Job declares, and takes no empty scan for a success", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		db, export := secret(namespace, "db", "1"), job(namespace, "export", podLabel(testbed.LabelNeverReady, "true"))
+		export.Annotations = map[string]string{"kick.dev/extra-sources": "secret/db"}
+		create(ctx, db, export)
+		podsStarted(ctx, namespace, 1)
+		rewrite(ctx, db, "2")
+		Expect(scanned(ctx, "explain", "secret/db", "-n", namespace)).To(HaveKeyWithValue("secret/db job/export", scan.PerhapsOld))
+		Expect(refuses(ctx, "scan", "-n", namespace, "-l", "app=none", "--exit-code")).To(ContainSubstring("no running Pod"))
+		Expect(refuses(ctx, "scan", "-n", namespace+"x")).To(ContainSubstring("was not found"))
+	}, NodeTimeout(patience))
+
 	It("waits for every copy, and tells a mistake from a success", func(ctx SpecContext) {
 		first, second, third := newNamespace(ctx), newNamespace(ctx), newNamespace(ctx)
 		name := "copy-of-" + first
@@ -268,7 +340,7 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(ContainSubstring("in 1 namespace: " + third))
 		rewrite(ctx, copies[2], "2")
 		Expect(shows(ctx, append(wait, patience.String())...)).To(And(
-			ContainSubstring("no running Pod in all namespaces refers to it"), Not(ContainSubstring("has an old value"))))
+			ContainSubstring("no running Pod in any namespace refers to it"), Not(ContainSubstring("has an old value"))))
 
 		Expect(refuses(ctx, "wait", "secret/"+name+"x", "-A")).To(ContainSubstring("was not found"))
 		Expect(refuses(ctx, "explain", "configmap/"+name, "-n", first)).To(ContainSubstring("was not found"))

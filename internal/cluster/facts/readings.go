@@ -22,6 +22,11 @@ type Reading struct {
 	// Written is the present version of the source. Read is the version in the ledger, empty without a record.
 	Written string `json:"written"`
 	Read    string `json:"read,omitempty"`
+	// WrittenAt and ReadAt are the last write by an owner of content in each of these versions. LastChange is the last change of any key.
+	// ReadingOf leaves the three empty.
+	WrittenAt  time.Time `json:"writtenAt,omitzero"`
+	ReadAt     time.Time `json:"readAt,omitzero"`
+	LastChange time.Time `json:"lastChange,omitzero"`
 	// ChangedAt is the last change that concerns the workload. Appeared is true if that change created the source.
 	ChangedAt time.Time `json:"changedAt,omitzero"`
 	Appeared  bool      `json:"appeared,omitempty"`
@@ -63,6 +68,7 @@ func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading,
 		reading := Reading{Source: key.Source, Written: metadata.ResourceVersion}
 		if record := s.Records.Get(key); record != nil {
 			reading, _ = ReadingOf(scope, reference, metadata, record)
+			reading.WrittenAt, reading.ReadAt, reading.LastChange = source.LastWrite(metadata), record.LastWrite, record.ChangedAt
 		}
 		readings = append(readings, reading)
 	}

@@ -81,7 +81,7 @@ func (b *book) note(source deps.Source, before, record observation.Record) bool 
 	if shard == nil || !b.holds(source, &before) {
 		return false
 	}
-	if shard.records[source].Pending != record.Pending {
+	if before.Pending != record.Pending || !before.LastWrite.Equal(record.LastWrite) {
 		shard.noted++
 	} else {
 		shard.seen++
@@ -116,7 +116,7 @@ func (b *book) commit(ctx context.Context, changes map[deps.Source]change) error
 	return nil
 }
 
-// flush writes the shards with delivered changes. For a successor it also writes the shards with any other note.
+// flush writes the dirty shards. For a successor it also writes the shards with any other note.
 func (b *book) flush(ctx context.Context, successor bool) error {
 	b.mu.Lock()
 	dirty := false

@@ -19,7 +19,7 @@ const (
 // shutdownFlush bounds the last flush.
 const shutdownFlush = 3 * time.Second
 
-// Flusher writes delivered changes to the ledger, many at a time.
+// Flusher writes notes to the ledger, many at a time.
 type Flusher struct {
 	ledger *Store
 	clock  clock.Clock

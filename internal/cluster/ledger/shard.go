@@ -28,9 +28,9 @@ type shard struct {
 	name            string
 	resourceVersion string
 	records         map[deps.Source]observation.Record
-	// noted counts the deliveries noted in memory. stored counts how many of them are durable.
+	// noted counts the deliveries and the writes by owners of content that are noted in memory. stored counts how many of them are durable.
 	noted, stored int
-	// seen and kept count the same for notes of writes that changed no content.
+	// seen and kept count the same for notes of other writes.
 	seen, kept int
 }
 
@@ -51,7 +51,7 @@ func weightOfAll(records map[deps.Source]observation.Record) int {
 	return weight
 }
 
-// dirty reports whether delivered changes are noted in memory alone.
+// dirty reports whether a note that is to be flushed is in memory alone.
 func (s *shard) dirty() bool { return s.noted != s.stored }
 
 // adopt takes over an object read from the API server. It skips unreadable records, so their sources get a new baseline.

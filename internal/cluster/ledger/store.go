@@ -161,11 +161,10 @@ func (s *Store) Keys() []source.Key {
 // Size is the number of sources on record, zero before Load.
 func (s *Store) Size() int { return len(s.Keys()) }
 
-// Flush stores the noted deliveries.
+// Flush stores the noted deliveries, and the noted writes by owners of content.
 func (s *Store) Flush(ctx context.Context) error { return s.flush(ctx, false) }
 
-// Leave stores all notes. The next leader needs the dates of writes that changed no content, or it would mistake them for
-// the dates of changes.
+// Leave stores all notes. A version that stays behind costs the next leader a read, and leaves the plugin in doubt meanwhile.
 func (s *Store) Leave(ctx context.Context) error { return s.flush(ctx, true) }
 
 func (s *Store) flush(ctx context.Context, successor bool) error {

@@ -42,8 +42,8 @@ func needsRestart(a Assessment, stale freshness.Lines) Assessment {
 func failing(pod freshness.Reading) bool { return pod.Failing }
 
 const (
-	// beyondGrace is how long KICK waits for a Pod after its grace period. The node of such a Pod usually does not answer.
-	beyondGrace = time.Minute
+	// BeyondGrace is how long KICK waits for a Pod after its grace period. The node of such a Pod usually does not answer.
+	BeyondGrace = time.Minute
 	// secondLook is the pause after the first list of terminating Pods. Most are gone by then, and need no watch.
 	secondLook = time.Second
 )
@@ -96,10 +96,10 @@ func withLeftovers(a Assessment, changes freshness.Changes, ending Ending) Asses
 		names = append(names, pod.Name)
 	}
 	switch last := slices.MaxFunc(terminating, func(a, b *freshness.Pod) int { return a.LeavesBy.Compare(b.LeavesBy) }); {
-	case !s.now.Before(last.LeavesBy.Add(beyondGrace)):
+	case !s.now.Before(last.LeavesBy.Add(BeyondGrace)):
 		a.Except.Overdue = names
 	case s.now.Sub(last.LeavesSince) > 2*secondLook: // The timestamp of a deletion has whole seconds.
-		a.Leaving, a.LookAt = Leaving{Pods: names, Slowest: last.Name}, last.LeavesBy.Add(beyondGrace)
+		a.Leaving, a.LookAt = Leaving{Pods: names, Slowest: last.Name}, last.LeavesBy.Add(BeyondGrace)
 	default:
 		a.Leaving, a.LookAt = Leaving{Pods: names}, s.now.Add(secondLook)
 	}

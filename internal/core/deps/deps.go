@@ -61,6 +61,12 @@ type Reference struct {
 // Reads reports whether a key of the source is consumed.
 func (r Reference) Reads(key string) bool { return r.Whole || slices.Contains(r.Keys, key) }
 
+// Exceeds reports whether a reference consumes a key that another reference to the same source does not.
+func (r Reference) Exceeds(other Reference) bool {
+	more := r.Whole || slices.ContainsFunc(r.Keys, func(key string) bool { return !other.Reads(key) })
+	return r.Source == other.Source && !other.Whole && more
+}
+
 // Find returns the reference to a source among sorted references. A source that they lack has the origin Foreign.
 func Find(references []Reference, source Source) Reference {
 	if i, found := slices.BinarySearchFunc(references, source, Reference.Compare); found {

@@ -28,12 +28,12 @@ func (i *Inspector) Readings(ctx context.Context, target *workload.Workload) (re
 			return readings, i.installed.Runs(), err
 		}
 	}
-	readings, err = askForReadings(ctx, i.cluster.Client, target)
+	readings, err = AskForReadings(ctx, i.cluster.Client, target)
 	return readings, err == nil, err
 }
 
-// askForReadings asks KICK's webhook, in a dry run of the workload's request.
-func askForReadings(ctx context.Context, writer client.Writer, target *workload.Workload) (readings []facts.Reading, err error) {
+// AskForReadings asks KICK's webhook, in a dry run of the workload's request.
+func AskForReadings(ctx context.Context, writer client.Writer, target *workload.Workload) (readings []facts.Reading, err error) {
 	question := connection.NewRequest(target)
 	question.Annotations = map[string]string{registration.SourcesAnnotation: ""}
 	text, err := json.Marshal(question)

@@ -12,8 +12,11 @@ import (
 	"github.com/kick-dev/kick/internal/core/observation"
 )
 
-// AssumeReadAfter is the time after which a running KICK is assumed to have read a write.
+// AssumeReadAfter is the time after which a running KICK is assumed to have read a write that no owner of content has a timestamp for.
 const AssumeReadAfter = 15 * time.Second
+
+// IfUnread ends a sentence about a write that the ledger lacks.
+const IfUnread = " (if that takes over a minute, KICK cannot write its ledger, or is older than this plugin)"
 
 // records stands in for the records that KICK holds of the sources of one workload.
 type records struct {
@@ -41,10 +44,13 @@ func (r *records) Get(key source.Key) *observation.Record {
 	return nil
 }
 
-// upToDate estimates the record that KICK holds in memory. KICK does not store a write of labels or annotations, so the
-// version in the ledger may stay behind for good. A running KICK is assumed to have read every write that is old enough.
+// upToDate estimates the record that KICK holds in memory. KICK does not store a write by a field manager that owns no content, so
+// the version in the ledger may stay behind for good. A running KICK is assumed to have read such a write once it is old enough.
 func (r *records) upToDate(record *observation.Record, metadata *metav1.PartialObjectMetadata) *observation.Record {
-	if record == nil || metadata == nil || !r.installed.Runs() || r.cluster.Now().Before(lastWritten(metadata).Add(AssumeReadAfter)) {
+	if record == nil || metadata == nil || source.LastWrite(metadata).After(record.LastWrite) {
+		return record
+	}
+	if !r.installed.Runs() || r.cluster.Now().Before(lastWritten(metadata).Add(AssumeReadAfter)) {
 		return record
 	}
 	read := *record

@@ -10,9 +10,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
@@ -30,16 +32,19 @@ type history struct {
 	outdated bool
 	// reborn is true if the source is known to have replaced an immutable one.
 	reborn bool
-	// doubt says why the last change may be later than known, empty if it may not.
-	doubt string
+	// doubt says why the last change may be later than known, empty if it may not. assumption says the same where no wait will tell.
+	doubt, assumption string
+	// written is the last write by an owner of content. undated is a later change that KICK has told of, such as the removal of a key.
+	written, undated time.Time
 }
 
 func (i *inventory) metadata(key source.Key) *metav1.PartialObjectMetadata {
 	return i.sources[key.Kind][types.NamespacedName{Namespace: key.Namespace, Name: key.Name}]
 }
 
-// historyOf combines the ledger and the metadata. KICK follows a source if a managed workload counts its changes.
-func (i *inventory) historyOf(key source.Key, followed bool) *history {
+// historyOf combines the ledger and the metadata. KICK follows a source if a managed workload counts its changes. requested is the last
+// change that any request names.
+func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time) *history {
 	h := &history{
 		Source:   Source{Namespace: key.Namespace, Kind: key.Kind, Name: key.Name, State: UpToDate, Consumers: []Consumer{}},
 		metadata: i.metadata(key),
@@ -54,21 +59,32 @@ func (i *inventory) historyOf(key source.Key, followed bool) *history {
 	if h.Missing = h.metadata == nil; h.Missing {
 		return h
 	}
-	h.WrittenAt = source.LastWrite(h.metadata)
+	h.written = source.LastWrite(h.metadata)
+	last, asked := i.answers[key]
 	if h.record != nil {
-		h.reborn = h.record.Reborn
-		order, err := resourceversion.CompareResourceVersion(h.record.ResourceVersion, h.metadata.ResourceVersion)
-		switch {
-		case err == nil && order >= 0:
-		case !followed || !i.kick.Runs():
-			h.outdated = true
-		case i.now.Before(i.readBy(h.WrittenAt)): // KICK records a change at once, and a write of labels or annotations never.
-			h.doubt = "KICK may have yet to read the last write, which takes up to " + inspect.AssumeReadAfter.String()
-		}
+		h.reborn, last.Read, last.ReadAt = h.record.Reborn, h.record.ResourceVersion, h.record.LastWrite
 	}
-	switch {
+	runs, readSinceTheCall := asked || i.kick.Runs(), !i.query.WrittenBy.IsZero() && last.ReadAt.After(i.query.WrittenBy)
+	switch order, err := resourceversion.CompareResourceVersion(last.Read, h.metadata.ResourceVersion); {
+	case last.Read == "" && asked:
+		h.assumption = "only KICK sees the removal of a key, and it did not answer: you need its restart role, and KICK has to run"
+	case last.Read == "", err == nil && order >= 0:
+	case !followed || !runs:
+		if h.outdated = true; !h.written.After(last.ReadAt) {
+			h.assumption = "KICK is stopped or no longer follows the source, whose last write has no timestamp and may have removed a key"
+		}
+	case readSinceTheCall:
+	case h.written.After(last.ReadAt):
+		h.doubt = "KICK has yet to record the last write" + inspect.IfUnread
+	case i.now.Before(i.readBy(h.written)): // KICK records the removal of a key at once, and the labels of others never.
+		h.doubt = "KICK may have yet to read the last write, which takes up to " + inspect.AssumeReadAfter.String()
+	}
+	told := instant.Latest(requested, last.LastChange)
+	switch h.WrittenAt = h.written; {
 	case h.recorded() && !h.record.ChangedAt.Equal(h.record.FirstSight):
 		h.ChangedAt, h.WrittenAt = h.record.ChangedAt, time.Time{}
+	case told.Truncate(time.Second).After(h.written):
+		h.ChangedAt, h.WrittenAt, h.undated = told, time.Time{}, told
 	case !source.Dated(h.metadata):
 		h.WrittenAt, h.doubt = time.Time{}, "the source has no timestamp in managedFields"
 	case h.recorded():
@@ -83,6 +99,9 @@ func (h *history) recorded() bool { return h.record != nil && !h.outdated }
 func (i *inventory) readBy(written time.Time) time.Time {
 	if !i.query.WrittenBy.IsZero() {
 		written = i.query.WrittenBy
+	}
+	if i.kick == nil {
+		return written.Add(inspect.AssumeReadAfter)
 	}
 	for _, condition := range i.kick.Deployment.Status.Conditions {
 		if condition.Type == appsv1.DeploymentAvailable {
@@ -101,14 +120,15 @@ func (h *history) reading(o *owner, scope policy.Scope, reference deps.Reference
 		return reading
 	}
 	reference.Whole = reference.Whole || !scope.ByKey(source.Described(reference, h.metadata))
-	written, known := lastWrite(h.metadata, reference), time.Time{}
+	written, known := h.lastWrite(reference)
 	reading = facts.Reading{Source: reference.Source, ChangedAt: h.atTheLatest(written)}
 	if h.record != nil {
-		known, _ = h.record.Consumed(reference)
+		consumed, _ := h.record.Consumed(reference)
+		known = instant.Latest(known, consumed)
 	}
 	if o.request != nil { // The request has exact times for a user who may not read the ledger.
 		status := &o.request.Status
-		known = instant.Latest(known, stored.Changes(status.Causes).And(stored.Coverage(status.CurrentRollout).Changes)[reference.Source])
+		known = instant.Latest(known, changesIn(status)[reference.Source])
 		reading.FirstSight = status.AdoptedAt != nil && written.Before(status.AdoptedAt.Truncate(time.Second))
 	}
 	if known.After(written) && known.Truncate(time.Second).Equal(h.metadata.CreationTimestamp.Time) { // KICK saw it being recreated.
@@ -123,6 +143,10 @@ func (h *history) reading(o *owner, scope policy.Scope, reference deps.Reference
 	return reading
 }
 
+func changesIn(status *v1alpha1.KickRequestStatus) freshness.Changes {
+	return stored.Changes(status.Causes).And(stored.Coverage(status.CurrentRollout).Changes)
+}
+
 // atTheLatest returns the end of the second of a write, because a Pod of that second may be older. The creation keeps its timestamp, as
 // in KICK's first read: a first deploy creates sources and Pods together.
 func (h *history) atTheLatest(written time.Time) time.Time {
@@ -132,19 +156,20 @@ func (h *history) atTheLatest(written time.Time) time.Time {
 	return written.Add(time.Second - observation.Precision)
 }
 
-// lastWrite leaves out the field managers that own none of the consumed keys. A key without an owner may have been removed by any of them.
-func lastWrite(metadata *metav1.PartialObjectMetadata, reference deps.Reference) time.Time {
+// lastWrite leaves out the field managers that own none of the consumed keys. A key without an owner may have been removed by any of them,
+// or by the undated change.
+func (h *history) lastWrite(reference deps.Reference) (written, undated time.Time) {
 	var narrowed metav1.PartialObjectMetadata
-	narrowed.CreationTimestamp = metadata.CreationTimestamp
+	narrowed.CreationTimestamp = h.metadata.CreationTimestamp
 	for _, key := range reference.Keys {
-		owners := ownersOf(metadata, key)
+		owners := ownersOf(h.metadata, key)
 		reference.Whole = reference.Whole || len(owners) == 0
 		narrowed.ManagedFields = append(narrowed.ManagedFields, owners...)
 	}
 	if reference.Whole {
-		return source.LastWrite(metadata)
+		return h.written, h.undated
 	}
-	return source.LastWrite(&narrowed)
+	return source.LastWrite(&narrowed), time.Time{}
 }
 
 // ownersOf returns the field managers that may own a field or key of some name.

@@ -23,12 +23,17 @@ type checker struct {
 	*inventory
 	followed  map[source.Key]bool
 	histories map[source.Key]*history
+	// requested holds the changes that the requests of each namespace name.
+	requested map[string]freshness.Changes
 }
 
 func (i *inventory) check() *Report {
 	c := checker{inventory: i, followed: map[source.Key]bool{}, histories: map[source.Key]*history{}}
 	report := &Report{Now: i.now.UTC(), Namespace: i.query.Namespace, Pods: i.pods, Sources: []Source{}, Unseen: i.unseen}
-	report.Notes = i.remarks()
+	report.Notes, c.requested = i.remarks(), map[string]freshness.Changes{}
+	for _, request := range i.requests {
+		c.requested[request.Namespace] = c.requested[request.Namespace].And(changesIn(&request.Status))
+	}
 	for _, o := range i.owners {
 		for _, reference := range i.counted(o) {
 			c.followed[source.Key{Namespace: o.namespace, Source: reference.Source}] = true
@@ -42,8 +47,8 @@ func (i *inventory) check() *Report {
 	for _, o := range i.withPods() {
 		c.checkOwner(o)
 		concerned := i.query.Source.Name == "" || i.metadata(source.Key{Namespace: o.namespace, Source: i.query.Source}) != nil
-		if o.workload != nil && concerned {
-			for _, typo := range deps.Typos(o.workload.Described().Annotations, o.workload.TemplateAnnotations()) {
+		if slices.Sort(o.typos); concerned {
+			for _, typo := range slices.Compact(o.typos) {
 				report.Warnings = append(report.Warnings, o.String()+" in "+o.namespace+": "+typo)
 			}
 		}
@@ -85,7 +90,7 @@ func (i *inventory) counted(o *owner) []deps.Reference {
 func (c *checker) history(namespace string, name deps.Source) *history {
 	key := source.Key{Namespace: namespace, Source: name}
 	if c.histories[key] == nil {
-		c.histories[key] = c.historyOf(key, c.followed[key])
+		c.histories[key] = c.historyOf(key, c.followed[key], c.requested[namespace][name])
 	}
 	return c.histories[key]
 }
@@ -98,16 +103,10 @@ func (c *checker) checkOwner(o *owner) {
 		if named := c.query.Source; named.Name != "" && named != reference.Source {
 			continue
 		}
-		u := use{owner: o, reference: reference, history: c.history(o.namespace, reference.Source)}
+		u := use{owner: o, reference: reference, history: c.history(o.namespace, reference.Source), named: c.query.Source.Name != ""}
 		if n := slices.IndexFunc(review.Proofs, func(line *freshness.Line) bool { return line.Source == reference.Source }); n >= 0 {
 			u.line, u.review = review.Proofs[n], &review
 			u.trusted = u.line.Proof == freshness.ByTrust
-		}
-		if checked := u.line != nil && !u.trusted; !checked && u.history.metadata != nil {
-			observed := facts.ObservedIn([]facts.Reading{u.history.reading(o, policy.Scope{}, reference)})
-			evidence := freshness.Evidence{Snapshot: freshness.Snapshot{Pods: o.pods}, Debuts: observed.Debuts, Returned: observed.Returned}
-			changes := freshness.Changes{reference.Source: observed.Changes[reference.Source]}
-			u.line = freshness.Check(evidence, changes).Of(changes)[0]
 		}
 		consumer := u.consumer()
 		if consumer.State.Stale() {
@@ -148,29 +147,56 @@ type use struct {
 	owner     *owner
 	reference deps.Reference
 	history   *history
-	// line is the result of the check, nil if the source is missing or not seen.
+	// line is the result of the check. It is nil if there is none by KICK, until the use is narrowed to one Pod.
 	line *freshness.Line
 	// review is nil unless KICK restarts the owner for this source. trusted is true if adoption: Trust covers the last change.
 	review  *assess.Review
 	trusted bool
+	// named is true if the query names the source. Doubts then count that would be noise in a scan of all sources.
+	named bool
+}
+
+// lacking names the Pods that may not have the change.
+func lacking(line *freshness.Line) map[string]bool {
+	names := map[string]bool{}
+	if line != nil {
+		for _, reading := range line.Readings {
+			names[reading.Name] = reading.Ground == freshness.Older && line.Proof == freshness.Unproven
+		}
+		for _, pod := range line.Terminating {
+			names[pod.Name] = true
+		}
+	}
+	return names
+}
+
+// ofPod checks the keys that one Pod reads, unless KICK's check covers them. KICK goes by the keys of the template.
+func (u use) ofPod(pod *freshness.Pod, fetches []deps.Reference, lacks bool) Finding {
+	u.reference = deps.Merge(fetches)[0]
+	name := u.reference.Source
+	checked, otherKeys := u.line != nil && !u.trusted, u.reference.Exceeds(deps.Find(u.owner.references, name))
+	if covered := checked && !otherKeys; covered || lacks || u.history.metadata == nil {
+		return u.finding(pod, lacks)
+	}
+	observed := facts.ObservedIn([]facts.Reading{u.history.reading(u.owner, policy.Scope{}, u.reference)})
+	changes := freshness.Changes{name: observed.Changes[name]}
+	later := u.line != nil && otherKeys && changes[name].Truncate(time.Second).After(u.line.ChangedAt)
+	if later || !checked {
+		evidence := freshness.Evidence{Debuts: observed.Debuts, Returned: observed.Returned}
+		evidence.Pods = []freshness.Pod{*pod}
+		u.line, u.trusted = freshness.Check(evidence, changes).Of(changes)[0], u.trusted && !later
+		lacks = lacking(u.line)[pod.Name]
+	}
+	return u.finding(pod, lacks)
 }
 
 func (u *use) consumer() Consumer {
-	lacking := map[string]bool{}
-	if u.line != nil {
-		for _, reading := range u.line.Readings {
-			lacking[reading.Name] = reading.Ground == freshness.Older && u.line.Proof == freshness.Unproven
-		}
-		for _, pod := range u.line.Terminating {
-			lacking[pod.Name] = true
-		}
-	}
-	consumer := Consumer{Owner: u.owner.String()}
+	consumer, lacks := Consumer{Owner: u.owner.String()}, lacking(u.line)
 	for n := range u.owner.pods {
 		pod := &u.owner.pods[n]
-		if slices.ContainsFunc(pod.Fetches, func(fetch deps.Reference) bool { return fetch.Source == u.reference.Source }) {
-			finding := u.finding(pod, lacking[pod.Name])
-			consumer.Pods = append(consumer.Pods, Pod{pod.Name, pod.ScheduledAt.UTC(), pod.Terminating(), finding})
+		fetches := slices.DeleteFunc(slices.Clone(pod.Fetches), func(fetch deps.Reference) bool { return fetch.Source != u.reference.Source })
+		if len(fetches) > 0 {
+			consumer.Pods = append(consumer.Pods, Pod{pod.Name, pod.ScheduledAt.UTC(), pod.Terminating(), u.ofPod(pod, fetches, lacks[pod.Name])})
 		}
 	}
 	slices.SortFunc(consumer.Pods, func(a, b Pod) int { return cmp.Or(a.State.compare(b.State), cmp.Compare(a.Name, b.Name)) })
@@ -188,6 +214,8 @@ func (u *use) finding(pod *freshness.Pod, lacks bool) Finding {
 		return Finding{UpToDate, "it is not scheduled, so it has read nothing"}
 	case h.Missing && existed && started:
 		return Finding{Deleted, "it has started with a source that no longer exists"}
+	case h.Missing && u.named:
+		return Finding{Assumed, "the source does not exist, and the Pod may have read it before it was deleted"}
 	case h.Missing:
 		return Finding{UpToDate, "the source does not exist"}
 	case lacks && !u.trusted:
@@ -196,11 +224,22 @@ func (u *use) finding(pod *freshness.Pod, lacks bool) Finding {
 		return Finding{Unknown, h.doubt}
 	case lacks:
 		return Finding{Assumed, "it is older than the last write, and the policy has adoption: Trust"}
+	case h.assumption != "":
+		return Finding{Assumed, h.assumption}
+	case u.named && u.startedWithSource(pod):
+		return Finding{Assumed, "it started in the second in which the source was created, and may have read a former source of that name"}
 	case h.reborn:
 		return Finding{Assumed, "an immutable source was recreated under this name, and a kubelet may serve its old copy: use a new name"}
 	default:
 		return Finding{UpToDate, "it started with the current value of the keys that it reads"}
 	}
+}
+
+// startedWithSource reports whether only timestamps of the same second speak for a Pod. A first deploy and a recreated source look alike.
+func (u *use) startedWithSource(pod *freshness.Pod) bool {
+	h := u.history
+	return h.record == nil && u.review == nil && h.written.Equal(h.metadata.CreationTimestamp.Time) && !pod.ScheduledAt.After(h.written) &&
+		slices.ContainsFunc(u.reference.Readers, func(r deps.Reader) bool { return pod.Runs[r.Container].First.Equal(h.written) })
 }
 
 // howOld tells a Pod that must have the old value from one that may have read the source again.
@@ -223,7 +262,7 @@ func (u *use) howOld(pod *freshness.Pod) Finding {
 		case reader.Channel == deps.Environment:
 			return Finding{PerhapsOld, "init container " + reader.Container + " has read the old value"}
 		default:
-			return Finding{PerhapsOld, "an annotation of the workload names the source, and the Pod is older than the write"}
+			return Finding{PerhapsOld, "an annotation names the source, and the Pod is older than the write"}
 		}
 	}
 	return Finding{PerhapsOld, "it was scheduled before the write, and its containers started later or have yet to start"}

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/deps"
@@ -42,6 +43,10 @@ type scene struct {
 	record  *observation.Record
 	request *v1alpha1.KickRequest
 	query   Query
+	answers map[source.Key]facts.Reading
+	// otherRequest belongs to another workload. template edits the Pod template, which is otherwise that of the Pod.
+	otherRequest *v1alpha1.KickRequest
+	template     func(*corev1.PodSpec)
 	// target makes the Pod's owner from the Deployment, if it is of another kind.
 	target func(*appsv1.Deployment) client.Object
 	// others are further workloads, without Pods.
@@ -76,7 +81,9 @@ func newScene(edits ...edit) *scene {
 	for _, apply := range append([]edit{scheduled(100), ownedBy("apps/v1", "ReplicaSet", "set")}, edits...) {
 		apply(s)
 	}
-	s.web.Spec.Template.Spec = s.pod.Spec
+	if s.web.Spec.Template.Spec = *s.pod.Spec.DeepCopy(); s.template != nil {
+		s.template(&s.web.Spec.Template.Spec)
+	}
 	return s
 }
 
@@ -92,7 +99,12 @@ func (s *scene) check() *Report {
 		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: s.query, now: at(1000), kick: s.kick, ledger: s,
 		sources:   map[v1alpha1.SourceKind]metadataByName{v1alpha1.Secret: {}},
 		workloads: []*workload.Workload{w}, setOwners: map[types.UID]*metav1.OwnerReference{"set": new(w.OwnerReference())},
-		requests: map[types.UID]*v1alpha1.KickRequest{"web": s.request},
+		requests: map[types.UID]*v1alpha1.KickRequest{}, answers: s.answers,
+	}
+	for uid, request := range map[types.UID]*v1alpha1.KickRequest{"web": s.request, "other": s.otherRequest} {
+		if request != nil {
+			i.requests[uid] = request
+		}
 	}
 	if s.secret != nil {
 		i.sources[v1alpha1.Secret][types.NamespacedName{Namespace: "shop", Name: "db"}] = s.secret
@@ -171,7 +183,7 @@ func managed(s *scene) {
 	s.kick = &installation.Manager{Deployment: &appsv1.Deployment{Status: appsv1.DeploymentStatus{ReadyReplicas: 1}}}
 	s.policy = &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "all"}}
 	s.record = &observation.Record{
-		ResourceVersion: "20", ChangedAt: at(200.5), FirstSight: at(0), CreatedAt: at(0), Fingerprint: []byte{1},
+		ResourceVersion: "20", ChangedAt: at(200.5), LastWrite: at(200), FirstSight: at(0), CreatedAt: at(0), Fingerprint: []byte{1},
 		Keys: observation.KeysOf(observation.KeyRecord{Name: "user", ChangedAt: at(0)}, observation.KeyRecord{Name: "password", ChangedAt: at(200.5)}),
 	}
 }
@@ -180,6 +192,49 @@ func foundByKick(s *scene) { s.record.ChangedAt, s.record.FirstSight = at(200), 
 
 func writtenAgain(when float64) edit {
 	return func(s *scene) { s.secret.ResourceVersion, s.secret.ManagedFields[1].Time = "30", new(second(when)) }
+}
+
+func recordedWrite(when float64) edit {
+	return func(s *scene) { s.record.ResourceVersion, s.record.LastWrite = "25", at(when) }
+}
+
+var dbInShop = source.Key{Namespace: "shop", Source: deps.Source{Kind: v1alpha1.Secret, Name: "db"}}
+
+func waiting(s *scene)  { s.query = Query{Source: dbInShop.Source, WrittenBy: at(995)} }
+func noLedger(s *scene) { s.record = nil }
+
+// answered is a wait by a user who sees neither KICK nor its ledger.
+func answered(reading facts.Reading) edit {
+	return func(s *scene) {
+		waiting(s)
+		s.kick, s.record, s.answers = nil, nil, map[source.Key]facts.Reading{dbInShop: reading}
+	}
+}
+
+func removalRequested(s *scene) {
+	s.otherRequest = &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}}
+	s.otherRequest.Status.Causes = []v1alpha1.SourceChange{{Kind: v1alpha1.Secret, Name: "db", ChangedAt: metav1.NewMicroTime(at(400.5))}}
+}
+
+// movedKey leaves the Pod with the password, in a rollout to a template that reads only the user.
+func movedKey(s *scene) {
+	readsKey("password")(s)
+	s.policy.Spec.Discovery.Granularity, s.web.Status.UpdatedReplicas = v1alpha1.GranularityKey, 0
+	s.template = func(spec *corev1.PodSpec) { spec.Containers[0].Env[0].ValueFrom.SecretKeyRef.Key = "user" }
+}
+
+func ephemeral(state corev1.ContainerState) edit {
+	return func(s *scene) {
+		debug := corev1.EphemeralContainerCommon{Name: "debug", EnvFrom: s.pod.Spec.Containers[0].EnvFrom}
+		s.pod.Spec.Containers[0].EnvFrom, s.pod.Spec.EphemeralContainers = nil, []corev1.EphemeralContainer{{EphemeralContainerCommon: debug}}
+		s.pod.Status.EphemeralContainerStatuses = []corev1.ContainerStatus{{Name: "debug", State: state}}
+	}
+}
+
+func stalled(s *scene) {
+	s.request = &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{
+		{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonCanaryFailed}, {Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue},
+	}}}
 }
 
 // restartedByKick adds a restart in the second of the change, whose request is yet to end.
@@ -221,25 +276,46 @@ func TestTheStateOfAPod(t *testing.T) {
 		"a deleted source":                    {[]edit{deleted}, Deleted, "missing"},
 		"an absent optional source":           {[]edit{deleted, func(s *scene) { s.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, UpToDate, ""},
 
-		"a change on record":                       {[]edit{managed}, Old, "changed"},
-		"content that KICK found":                  {[]edit{managed, foundByKick}, Old, "written"},
-		"content that KICK trusts":                 {[]edit{managed, foundByKick, trusting}, Assumed, ""},
-		"a change despite trust":                   {[]edit{managed, trusting}, Old, ""},
-		"an ignored source":                        {[]edit{managed, ignored}, Old, ""},
-		"another key, with granularity Source":     {[]edit{managed, readsKey("user")}, Old, ""},
-		"another key, with granularity Key":        {[]edit{managed, readsKey("user"), func(s *scene) { s.policy.Spec.Discovery.Granularity = v1alpha1.GranularityKey }}, UpToDate, ""},
-		"another key, unmanaged":                   {[]edit{managed, readsKey("user"), unselected}, UpToDate, ""},
-		"a recreated immutable source":             {[]edit{managed, scheduled(300), func(s *scene) { s.record.Reborn = true }}, Assumed, ""},
-		"a write that KICK has read":               {[]edit{managed, scheduled(300), writtenAgain(400)}, UpToDate, "changed"},
-		"a write that KICK may not have read":      {[]edit{managed, scheduled(300), writtenAgain(995)}, Unknown, ""},
-		"a write without a timestamp, for a wait":  {[]edit{managed, scheduled(300), writtenAgain(200), func(s *scene) { s.query.WrittenBy = at(995) }}, Unknown, ""},
-		"a write while KICK is stopped":            {[]edit{managed, scheduled(300), writtenAgain(400), stopped}, Old, "written"},
-		"a write that KICK no longer follows":      {[]edit{managed, scheduled(300), writtenAgain(400), unselected}, Old, "written"},
-		"a write of an ignored source":             {[]edit{managed, scheduled(300), writtenAgain(400), ignored}, Old, "written"},
-		"KICK's restart in the second of a change": {[]edit{managed, restartedByKick}, UpToDate, ""},
-		"that restart, without the ledger":         {[]edit{managed, restartedByKick, func(s *scene) { s.record = nil }}, UpToDate, "written"},
-		"that restart, and a terminating Pod":      {[]edit{managed, restartedByKick, scheduled(100), terminating}, Old, ""},
-		"a write before KICK came back": {[]edit{managed, scheduled(300), writtenAgain(400), func(s *scene) {
+		"a change on record":                                {[]edit{managed}, Old, "changed"},
+		"content that KICK found":                           {[]edit{managed, foundByKick}, Old, "written"},
+		"content that KICK trusts":                          {[]edit{managed, foundByKick, trusting}, Assumed, ""},
+		"a change despite trust":                            {[]edit{managed, trusting}, Old, ""},
+		"an ignored source":                                 {[]edit{managed, ignored}, Old, ""},
+		"another key, with granularity Source":              {[]edit{managed, readsKey("user")}, Old, ""},
+		"another key, with granularity Key":                 {[]edit{managed, readsKey("user"), func(s *scene) { s.policy.Spec.Discovery.Granularity = v1alpha1.GranularityKey }}, UpToDate, ""},
+		"another key, unmanaged":                            {[]edit{managed, readsKey("user"), unselected}, UpToDate, ""},
+		"a recreated immutable source":                      {[]edit{managed, scheduled(300), func(s *scene) { s.record.Reborn = true }}, Assumed, ""},
+		"a write that KICK has read":                        {[]edit{managed, scheduled(300), writtenAgain(400), recordedWrite(400)}, UpToDate, "changed"},
+		"a write that KICK has not recorded":                {[]edit{managed, scheduled(300), writtenAgain(400)}, Unknown, "changed"},
+		"a label of another manager":                        {[]edit{managed, scheduled(300), writtenAgain(200)}, UpToDate, "changed"},
+		"a source that is written all the time, for a wait": {[]edit{managed, scheduled(300), writtenAgain(999), recordedWrite(996), waiting}, UpToDate, ""},
+		"a write without a timestamp while KICK is stopped": {[]edit{managed, scheduled(300), writtenAgain(200), stopped}, Assumed, ""},
+		"a write without a timestamp after the policy":      {[]edit{managed, scheduled(300), writtenAgain(200), unselected}, Assumed, ""},
+		"a key that only the Pod reads":                     {[]edit{managed, movedKey}, Old, ""},
+		"that key, and a younger Pod":                       {[]edit{managed, movedKey, scheduled(300)}, UpToDate, ""},
+		"that key, despite trust":                           {[]edit{managed, movedKey, trusting}, Old, ""},
+		"that key, without the ledger":                      {[]edit{managed, movedKey, noLedger}, Old, ""},
+		"a removal in another request":                      {[]edit{scheduled(300), removalRequested}, Old, "changed"},
+		"that removal, and a key that stays":                {[]edit{scheduled(300), removalRequested, readsKey("user")}, UpToDate, ""},
+		"a removal that KICK tells of":                      {[]edit{managed, scheduled(300), answered(facts.Reading{Read: "20", LastChange: at(400.5)})}, Old, "changed"},
+		"an answer that is behind":                          {[]edit{managed, scheduled(300), answered(facts.Reading{Read: "19", ReadAt: at(200)})}, Unknown, ""},
+		"an answer without news":                            {[]edit{managed, scheduled(300), answered(facts.Reading{Read: "20", LastChange: at(200.5)})}, UpToDate, ""},
+		"no answer":                                         {[]edit{managed, scheduled(300), answered(facts.Reading{})}, Assumed, ""},
+		"an absent optional source, for a wait":             {[]edit{deleted, waiting, func(s *scene) { s.pod.Spec.Containers[0].EnvFrom[0].SecretRef.Optional = new(true) }}, Assumed, "missing"},
+		"a start in the second of the creation, for a wait": {[]edit{scheduled(200), waiting, func(s *scene) { s.secret.CreationTimestamp = second(200) }}, Assumed, ""},
+		"a start after that second, for a wait":             {[]edit{scheduled(200), startedAt(201), waiting, func(s *scene) { s.secret.CreationTimestamp = second(200) }}, UpToDate, ""},
+		"an ephemeral container":                            {[]edit{ephemeral(corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: second(150)}})}, Old, ""},
+		"an ephemeral container that has ended":             {[]edit{waiting, ephemeral(corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}})}, UpToDate, ""},
+		"a source that a bare Pod declares":                 {[]edit{declaredOnly, func(s *scene) { s.pod.OwnerReferences, s.pod.Annotations = nil, s.web.Annotations }}, PerhapsOld, ""},
+		"a write that KICK may not have read":               {[]edit{managed, scheduled(300), writtenAgain(995)}, Unknown, ""},
+		"a write without a timestamp, for a wait":           {[]edit{managed, scheduled(300), writtenAgain(200), func(s *scene) { s.query.WrittenBy = at(995) }}, Unknown, ""},
+		"a write while KICK is stopped":                     {[]edit{managed, scheduled(300), writtenAgain(400), stopped}, Old, "written"},
+		"a write that KICK no longer follows":               {[]edit{managed, scheduled(300), writtenAgain(400), unselected}, Old, "written"},
+		"a write of an ignored source":                      {[]edit{managed, scheduled(300), writtenAgain(400), ignored}, Old, "written"},
+		"KICK's restart in the second of a change":          {[]edit{managed, restartedByKick}, UpToDate, ""},
+		"that restart, without the ledger":                  {[]edit{managed, restartedByKick, func(s *scene) { s.record = nil }}, UpToDate, "written"},
+		"that restart, and a terminating Pod":               {[]edit{managed, restartedByKick, scheduled(100), terminating}, Old, ""},
+		"a write before KICK came back": {[]edit{managed, scheduled(300), writtenAgain(200), func(s *scene) {
 			s.kick.Deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentAvailable, LastTransitionTime: second(995)}}
 		}}, Unknown, ""},
 		"a recreated immutable source, without the ledger": {[]edit{managed, restartedByKick, func(s *scene) {
@@ -268,14 +344,18 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		edits         []edit
 		summary, next string
 	}{
-		"no KICK":           {nil, "nothing: KICK does not manage it", "kubectl rollout restart deployment/web -n shop"},
-		"KICK":              {[]edit{managed}, "KICK", "kubectl kick wait secret/db -n shop"},
-		"a stopped KICK":    {[]edit{managed, stopped}, "nothing: KICK is not running", "kubectl kick doctor"},
-		"a dry run":         {[]edit{managed, func(s *scene) { s.policy.Spec.DryRun = true }}, "nothing: its policy is a dry run", "kubectl kick explain deployment/web -n shop"},
-		"a pause":           {[]edit{managed, func(s *scene) { s.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
-		"an ignored source": {[]edit{managed, ignored}, "nothing: the source has the label kick.dev/ignore", "kubectl kick restart deployment/web -n shop"},
-		"a deleted source":  {[]edit{managed, deleted}, "nothing: the source is missing", "restore secret/db, or remove it from deployment/web"},
-		"a terminating Pod": {[]edit{terminating}, "the end of its terminating Pods", "kubectl kick wait secret/db -n shop"},
+		"no KICK":                       {nil, "nothing: KICK does not manage it", "kubectl rollout restart deployment/web -n shop"},
+		"KICK":                          {[]edit{managed}, "KICK", "kubectl kick wait secret/db -n shop"},
+		"a stopped KICK":                {[]edit{managed, stopped}, "nothing: KICK is not running", "kubectl kick doctor"},
+		"a dry run":                     {[]edit{managed, func(s *scene) { s.policy.Spec.DryRun = true }}, "nothing: its policy is a dry run", "kubectl kick explain deployment/web -n shop"},
+		"a pause":                       {[]edit{managed, func(s *scene) { s.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
+		"an ignored source":             {[]edit{managed, ignored}, "nothing: the source has the label kick.dev/ignore", "kubectl kick restart deployment/web -n shop"},
+		"a deleted source":              {[]edit{managed, deleted}, "nothing: the source is missing", "restore secret/db, or remove it from deployment/web"},
+		"a terminating Pod":             {[]edit{terminating}, "the end of its terminating Pods", "kubectl kick wait secret/db -n shop"},
+		"a stalled request":             {[]edit{managed, stalled}, "nothing: KICK's restart is stalled (CanaryFailed)", "kubectl kick explain deployment/web -n shop"},
+		"a key that only the Pod reads": {[]edit{managed, movedKey}, "nothing: KICK follows only the keys that its template reads", "finish the rollout of deployment/web"},
+		"a Pod past its grace period": {[]edit{func(s *scene) { s.pod.DeletionTimestamp = new(second(500)) }}, "nothing: a Pod is past its grace period",
+			"check the node and the finalizers of pod/web-1"},
 		"Strimzi": {[]edit{ownedBy("core.strimzi.io/v1", "StrimziPodSet", "kafka")}, "nothing: its operator has to be asked",
 			"kubectl annotate --overwrite strimzipodset.core.strimzi.io/kafka -n shop strimzi.io/manual-rolling-update=true"},
 		"CloudNativePG": {[]edit{ownedBy("postgresql.cnpg.io/v1", "Cluster", "pg")}, "nothing: its operator has to be asked",

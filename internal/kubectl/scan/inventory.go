@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -24,6 +25,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/foreign"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -47,6 +49,8 @@ type inventory struct {
 	policies        []v1alpha1.Policy
 	namespaceLabels map[string]labels.Set
 	requests        map[types.UID]*v1alpha1.KickRequest
+	// answers holds what KICK's webhook has said of a source. Read is empty if it was asked in vain.
+	answers map[source.Key]facts.Reading
 	// sources holds the metadata by kind and namespace. It lacks the kinds that the user may not list.
 	sources   map[v1alpha1.SourceKind]metadataByName
 	workloads []*workload.Workload
@@ -105,8 +109,38 @@ func read(ctx context.Context, cluster *connection.Cluster, query Query) (_ *inv
 			return nil, err
 		}
 	}
-	err = i.readPods(ctx)
-	return i, err
+	if err := i.readPods(ctx); err != nil {
+		return nil, err
+	}
+	if i.ledger == nil && !query.WrittenBy.IsZero() {
+		i.askKick(ctx)
+	}
+	return i, cmp.Or(i.readJobs(ctx), i.checkNamespace(ctx))
+}
+
+// askKick asks about the source of the query, by one managed consumer in each namespace.
+func (i *inventory) askKick(ctx context.Context) {
+	i.answers = map[source.Key]facts.Reading{}
+	for _, o := range i.owners {
+		key := source.Key{Namespace: o.namespace, Source: i.query.Source}
+		named := func(reference deps.Reference) bool { return reference.Source == key.Source }
+		if _, asked := i.answers[key]; asked || !slices.ContainsFunc(i.counted(o), named) {
+			continue
+		}
+		readings, _ := inspect.AskForReadings(ctx, i.Client, o.workload) // The result says that there was no answer.
+		readings = slices.DeleteFunc(readings, func(reading facts.Reading) bool { return reading.Source != key.Source })
+		i.answers[key] = append(readings, facts.Reading{})[0]
+	}
+}
+
+// checkNamespace fails for a namespace that does not exist, if the user may see that.
+func (i *inventory) checkNamespace(ctx context.Context) error {
+	if i.pods == 0 && i.query.Namespace != metav1.NamespaceAll {
+		if err := i.Client.Get(ctx, client.ObjectKey{Name: i.query.Namespace}, &corev1.Namespace{}); apierrors.IsNotFound(err) {
+			return fmt.Errorf("namespace %s was not found: check the name", i.query.Namespace)
+		}
+	}
+	return nil
 }
 
 // each visits the objects of a list page by page. An object that is kept has to be copied, or its whole page stays in memory.
@@ -207,7 +241,7 @@ func (i *inventory) readRequests(ctx context.Context) error {
 	return i.each(ctx, &v1alpha1.KickRequestList{}, func(object client.Object) {
 		request := object.(*v1alpha1.KickRequest)
 		i.requests[request.Spec.TargetRef.UID] = &v1alpha1.KickRequest{
-			ObjectMeta: metav1.ObjectMeta{Generation: request.Generation}, Spec: request.Spec, Status: request.Status,
+			ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Generation: request.Generation}, Spec: request.Spec, Status: request.Status,
 		}
 	})
 }

@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
@@ -32,13 +34,14 @@ type owner struct {
 	fixed map[string][]deps.Reference
 	// whole holds the Pods of an Argo Rollout, because only they show how far its restart has come.
 	whole []corev1.Pod
+	// references come from a workload's template and from annotations. typos are the faults in those annotations.
+	references []deps.Reference
+	typos      []string
 
 	// The other fields are set for the kinds that KICK restarts.
 	workload *workload.Workload
 	scope    policy.Scope
-	// references come from the workload's template and annotations.
-	references []deps.Reference
-	request    *v1alpha1.KickRequest
+	request  *v1alpha1.KickRequest
 	// runsAs names the workload that runs this one's template, empty for none.
 	runsAs string
 }
@@ -58,8 +61,39 @@ func (i *inventory) readPods(ctx context.Context) error {
 	return nil
 }
 
-// addPod keeps only the evidence of a Pod, with its owner.
+// readJobs adds the declarations of the Jobs that have Pods.
+func (i *inventory) readJobs(ctx context.Context) error {
+	if !slices.ContainsFunc(i.withPods(), func(o *owner) bool { return o.Kind == "Job" }) {
+		return nil
+	}
+	err := i.each(ctx, metadataList(batchv1.SchemeGroupVersion, "Job"), func(job client.Object) {
+		i.owners[job.GetUID()].declare(job)
+	})
+	if apierrors.IsForbidden(err) {
+		i.unseen, err = append(i.unseen, "The sources that Jobs declare: you may not list Jobs"), nil
+	}
+	return err
+}
+
+// declare adds the sources that a Pod or Job declares. A workload has only its own declarations.
+func (o *owner) declare(object client.Object) {
+	if o != nil && o.workload == nil {
+		o.references = deps.With(o.references, deps.Declared, deps.Declarations(object.GetAnnotations())...)
+		o.typos = append(o.typos, deps.Typos(object.GetAnnotations(), nil)...)
+	}
+}
+
+// addPod keeps only the evidence of a Pod, with its owner. An ephemeral container counts like any other until it ends.
 func (i *inventory) addPod(pod *corev1.Pod) {
+	for _, c := range pod.Spec.EphemeralContainers {
+		ended := func(status corev1.ContainerStatus) bool {
+			return status.Name == c.Name && status.State.Terminated != nil
+		}
+		if !slices.ContainsFunc(pod.Status.EphemeralContainerStatuses, ended) {
+			pod.Spec.Containers = append(pod.Spec.Containers, corev1.Container(c.EphemeralContainerCommon))
+		}
+	}
+	pod.Status.ContainerStatuses = append(pod.Status.ContainerStatuses, pod.Status.EphemeralContainerStatuses...)
 	evidence, runs := freshness.PodOf(pod)
 	if !runs {
 		return
@@ -68,6 +102,7 @@ func (i *inventory) addPod(pod *corev1.Pod) {
 		i.csiPods++
 	}
 	o := i.ownerOf(pod)
+	o.declare(pod)
 	o.pods, o.fixed[pod.Name] = append(o.pods, evidence), fixedFetches(pod.Spec)
 	if o.workload != nil && o.workload.Rollout().Evicts {
 		o.whole = append(o.whole, *pod)
@@ -96,6 +131,7 @@ func (i *inventory) addWorkloads() {
 			OwnerReference: w.OwnerReference(), namespace: w.Key.Namespace, fixed: map[string][]deps.Reference{},
 			workload: w, scope: scope, request: i.requests[w.UID()], runsAs: runsAs[w.Key],
 			references: deps.With(w.References(), deps.Foreign, slices.DeleteFunc(listed, w.ReadsCopyOf)...),
+			typos:      deps.Typos(w.Described().Annotations, w.TemplateAnnotations()),
 		}
 	}
 }

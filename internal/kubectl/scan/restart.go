@@ -6,11 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
@@ -32,8 +35,14 @@ var restartAnnotations = map[string]string{
 func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 	o := u.owner
 	target := fmt.Sprintf("%s -n %s", o, o.namespace)
+	leaving := !slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating })
+	overdue := slices.ContainsFunc(o.pods, func(pod freshness.Pod) bool {
+		return pod.Name == pods[0].Name && i.now.After(pod.LeavesBy.Add(assess.BeyondGrace))
+	})
 	switch {
-	case !slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating }):
+	case leaving && overdue:
+		return Restart{Summary: "a Pod is past its grace period", Remedy: "check the node and the finalizers of pod/" + pods[0].Name}
+	case leaving:
 		return Restart{Automatic: true, Summary: "the end of its terminating Pods"}
 	case u.history.Missing:
 		return Restart{Summary: "the source is missing", Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.Entry(), o)}
@@ -73,6 +82,10 @@ func (u *use) restartByKick(target string) Restart {
 		return Restart{Summary: "it is paused", Remedy: "kubectl rollout resume " + target}
 	case state.Complete && state.Partial && len(u.review.Brings) == 0:
 		return Restart{Summary: "the Pods are below its partition", Remedy: "lower the partition of " + o.String()}
+	case o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled):
+		return Restart{Summary: "KICK's restart is stalled (" + o.request.Status.Ready().Reason + ")", Remedy: explain}
+	case len(u.review.Lacked) == 0 && u.reference.Exceeds(deps.Find(o.references, u.reference.Source)):
+		return Restart{Summary: "KICK follows only the keys that its template reads", Remedy: "finish the rollout of " + o.String()}
 	case o.request != nil && !o.request.Status.Phase.Terminal():
 		return Restart{Automatic: true, Summary: "KICK (" + cmp.Or(o.request.Status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"}
 	case !u.history.recorded():

@@ -25,6 +25,7 @@ type Query struct {
 	// Source narrows the sources to those of one kind and name. The report then also lists the ones that no Pod uses.
 	Source deps.Source
 	// WrittenBy is the time up to which writes count, zero for the timestamp of each write. The removal of a key has no timestamp.
+	// If it is set and the user may not read the ledger, the scan asks KICK's webhook in a dry run.
 	WrittenBy time.Time
 }
 
@@ -41,7 +42,7 @@ const (
 	Deleted State = "source deleted"
 	// Unknown: the time of the source's last change is not known.
 	Unknown State = "unknown"
-	// Assumed: KICK treats the Pod as up to date, and cannot verify that.
+	// Assumed: the Pod is treated as up to date, and no wait can verify that.
 	Assumed State = "assumed"
 	// UpToDate: the Pod provably has the current value, or has yet to read one.
 	UpToDate State = "up to date"

@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -16,7 +17,7 @@ import (
 
 // BlindSpots says what no scan can see.
 const BlindSpots = "Not checked: programs that read a source through the API without declaring it, image pull secrets, " +
-	"files of Vault's agent, and consumers outside the cluster."
+	"the nodePublishSecretRef of CSI volumes, files of Vault's agent, and consumers outside the cluster."
 
 // The limits of the text. JSON has none.
 const mostRows, mostRowsOfASource, mostPods, mostRemarks = 50, 10, 20, 10
@@ -77,7 +78,7 @@ func (r *Report) summary(stale int) string {
 	pods := words.Count(r.Pods, "Pod", "Pods") + " in " + r.Where()
 	switch {
 	case r.Pods == 0:
-		return "Found no running Pod to check in " + r.Where() + "."
+		return "Found no running Pod to check in " + r.Anywhere() + "."
 	case stale > 0:
 		return fmt.Sprintf("Checked %s: %d may have an old value.", pods, stale)
 	case !r.Verified():
@@ -151,6 +152,11 @@ func (r *Report) Where() string {
 		return "all namespaces"
 	}
 	return "namespace " + r.Namespace
+}
+
+// Anywhere is Where for a negative sentence.
+func (r *Report) Anywhere() string {
+	return strings.Replace(r.Where(), "all namespaces", "any namespace", 1)
 }
 
 // Age says how long ago the source was changed or written.
