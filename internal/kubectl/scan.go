@@ -42,7 +42,7 @@ func newScan(p *plugin) *cobra.Command {
 	flags := cmd.Flags()
 	flags.BoolVarP(&everywhere, "all-namespaces", "A", false, "Look at all namespaces")
 	flags.StringVarP(&selector, "selector", "l", "", "Check the Pods with these labels")
-	flags.BoolVar(&exitCode, "exit-code", false, "Exit with 1 if a Pod may have an old value, if something could not be checked, or if there is no Pod")
+	flags.BoolVar(&exitCode, "exit-code", false, "Exit with 1 if a Pod may have an old value, if a check is incomplete, or without Pods")
 	formatFlag(cmd, &as, formatText, formatWide, formatJSON, formatYAML)
 	return cmd
 }

@@ -36,7 +36,7 @@ func delivered(input explain.Input, review assess.Review, readings []facts.Readi
 	for _, reading := range readings {
 		if !result.excepted && lacksOtherKeys(&input.Facts, reading) {
 			result.excepted = true
-			result.line = "KICK follows only the keys that the template reads, and a Pod that is older than the last change reads others: " +
+			result.line = "KICK follows only the keys that the template reads, and a Pod from before the last change reads others: " +
 				"check it with kubectl kick wait " + reading.Source.Entry()
 		}
 	}

@@ -87,7 +87,7 @@ const (
 
 // ground checks one Pod against one change.
 func (p *Pod) ground(change change) Ground {
-	since, fetches := p.ScheduledAt, p.fetchesOf(change.source)
+	since, fetches := p.ScheduledAt, p.FetchesOf(change.source)
 	switch {
 	case change.source.Kind == v1alpha1.Manual:
 		since = p.CreatedAt
@@ -111,7 +111,8 @@ func (p *Pod) ground(change change) Ground {
 	}
 }
 
-func (p *Pod) fetchesOf(source deps.Source) []deps.Reference {
+// FetchesOf returns the fetches of one source.
+func (p *Pod) FetchesOf(source deps.Source) []deps.Reference {
 	return slices.DeleteFunc(slices.Clone(p.Fetches), func(fetch deps.Reference) bool { return fetch.Source != source })
 }
 

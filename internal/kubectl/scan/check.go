@@ -194,9 +194,9 @@ func (u *use) consumer() Consumer {
 	consumer, lacks := Consumer{Owner: u.owner.String()}, lacking(u.line)
 	for n := range u.owner.pods {
 		pod := &u.owner.pods[n]
-		fetches := slices.DeleteFunc(slices.Clone(pod.Fetches), func(fetch deps.Reference) bool { return fetch.Source != u.reference.Source })
-		if len(fetches) > 0 {
-			consumer.Pods = append(consumer.Pods, Pod{pod.Name, pod.ScheduledAt.UTC(), pod.Terminating(), u.ofPod(pod, fetches, lacks[pod.Name])})
+		if fetches := pod.FetchesOf(u.reference.Source); len(fetches) > 0 {
+			finding := u.ofPod(pod, fetches, lacks[pod.Name])
+			consumer.Pods = append(consumer.Pods, Pod{pod.Name, pod.ScheduledAt.UTC(), pod.Terminating(), finding})
 		}
 	}
 	slices.SortFunc(consumer.Pods, func(a, b Pod) int { return cmp.Or(a.State.compare(b.State), cmp.Compare(a.Name, b.Name)) })

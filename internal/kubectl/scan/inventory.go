@@ -241,7 +241,8 @@ func (i *inventory) readRequests(ctx context.Context) error {
 	return i.each(ctx, &v1alpha1.KickRequestList{}, func(object client.Object) {
 		request := object.(*v1alpha1.KickRequest)
 		i.requests[request.Spec.TargetRef.UID] = &v1alpha1.KickRequest{
-			ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Generation: request.Generation}, Spec: request.Spec, Status: request.Status,
+			ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Generation: request.Generation},
+			Spec:       request.Spec, Status: request.Status,
 		}
 	})
 }
