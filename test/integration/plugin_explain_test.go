@@ -208,7 +208,7 @@ var _ = Describe("kubectl kick explain", func() {
 		Expect(report.Decision.Action).To(Equal(explain.ActionUnknown))
 		Expect(report.Unseen).To(ContainElement(ContainSubstring("you may not list kickledgers")))
 		Expect(explained(ctx, w).Decision.Action).To(Equal(explain.ActionNothing))
-		_, complaints, err := kick(ctx, "explain", "pod/web", "-n", namespace)
+		_, complaints, err := kick(ctx, "explain", "service/web", "-n", namespace)
 		Expect(err).To(HaveOccurred())
 		Expect(complaints).To(ContainSubstring("deployment, statefulset, daemonset or rollout"))
 		_, complaints, err = kick(ctx, "explain", "deployment/gone", "-n", namespace)
