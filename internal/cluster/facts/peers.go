@@ -22,7 +22,8 @@ type Requests func(context.Context, workload.Key) (*v1alpha1.KickRequest, error)
 func (g *Gathering) AskPeers(ctx context.Context, requests Requests) (err error) {
 	self := g.Workload.Key
 	peers := &canary.Peers{
-		Self: self.ID(), Of: map[deps.Source]canary.Shared{}, Copies: map[deps.Source][]canary.Copies{}, Pods: map[canary.ID][]freshness.Pod{},
+		Self: self.ID(), Of: map[deps.Source]canary.Shared{}, Copies: map[deps.Source][]canary.Copies{},
+		Pods: map[canary.ID][]freshness.Pod{},
 	}
 	around := &neighbourhood{requests: requests, references: map[workload.Key][]deps.Reference{}}
 	if around.policies, err = g.Scopes.Policies(ctx, self.Namespace); err != nil {

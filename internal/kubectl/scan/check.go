@@ -258,7 +258,7 @@ func (u *use) howOld(pod *freshness.Pod) Finding {
 		switch start := pod.Runs[reader.Container].Present; {
 		case start.IsZero() || !start.Before(second):
 		case reader.Channel == deps.Volume:
-			return Finding{PerhapsOld, "its volume gets the new files, and container " + reader.Container + " may not read them again"}
+			return Finding{PerhapsOld, "its volume gets the new files, and container " + reader.Container + " might not have reloaded them"}
 		case reader.Channel == deps.Environment:
 			return Finding{PerhapsOld, "init container " + reader.Container + " has read the old value"}
 		default:

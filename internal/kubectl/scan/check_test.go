@@ -351,7 +351,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"a pause":                       {[]edit{managed, func(s *scene) { s.web.Spec.Paused = true }}, "nothing: it is paused", "kubectl rollout resume deployment/web -n shop"},
 		"an ignored source":             {[]edit{managed, ignored}, "nothing: the source has the label kick.dev/ignore", "kubectl kick restart deployment/web -n shop"},
 		"a deleted source":              {[]edit{managed, deleted}, "nothing: the source is missing", "restore secret/db, or remove it from deployment/web"},
-		"a terminating Pod":             {[]edit{terminating}, "the end of its terminating Pods", "kubectl kick wait secret/db -n shop"},
+		"a terminating Pod":             {[]edit{terminating}, "the termination of its old Pods", "kubectl kick wait secret/db -n shop"},
 		"a stalled request":             {[]edit{managed, stalled}, "nothing: KICK's restart is stalled (CanaryFailed)", "kubectl kick explain deployment/web -n shop"},
 		"a key that only the Pod reads": {[]edit{managed, movedKey}, "nothing: KICK follows only the keys that its template reads", "finish the rollout of deployment/web"},
 		"a Pod past its grace period": {[]edit{func(s *scene) { s.pod.DeletionTimestamp = new(second(500)) }}, "nothing: a Pod is past its grace period",

@@ -43,7 +43,7 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 	case leaving && overdue:
 		return Restart{Summary: "a Pod is past its grace period", Remedy: "check the node and the finalizers of pod/" + pods[0].Name}
 	case leaving:
-		return Restart{Automatic: true, Summary: "the end of its terminating Pods"}
+		return Restart{Automatic: true, Summary: "the termination of its old Pods"}
 	case u.history.Missing:
 		return Restart{Summary: "the source is missing", Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.Entry(), o)}
 	case o.workload == nil:
@@ -105,7 +105,7 @@ func (o *owner) otherRestart() Restart {
 	case o.Kind == "Pod":
 		return Restart{Summary: "it has no controller", Remedy: "delete " + o.String() + " and create it again"}
 	case o.Kind == "Job":
-		return Restart{Summary: "a Job runs to its end", Remedy: "let " + o.String() + " finish, or delete it"}
+		return Restart{Summary: "KICK does not restart Jobs", Remedy: "let " + o.String() + " finish, or delete it"}
 	case workload.Known(v1alpha1.WorkloadKind(o.Kind)):
 		return Restart{Summary: "it is deleted, or you may not list its kind", Remedy: "restart " + o.String()}
 	default:
