@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -101,12 +102,13 @@ func standby(ctx context.Context, b *bench) error {
 	return b.kick.ready(ctx)
 }
 
-// touches changes only the metadata of sources, which must cause no write.
+// touches annotates sources as a tool that owns none of their content, which must cause no write.
 func touches(ctx context.Context, b *bench) error {
 	mark := b.bed.Audit().Mark()
 	keys := b.shape.apps(0, b.shape.Touches)
 	err := parallel(ctx, len(keys), func(i int) error {
-		return b.k8s.patch(ctx, secret(keys[i].Namespace, keys[i].Name, 0), `{"metadata":{"annotations":{"touched":"yes"}}}`)
+		annotation := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"annotations":{"touched":"yes"}}}`))
+		return b.k8s.Patch(ctx, secret(keys[i].Namespace, keys[i].Name, 0), annotation, client.FieldOwner("annotator"))
 	})
 	if err != nil {
 		return fmt.Errorf("touch Secrets: %w", err)
