@@ -239,7 +239,10 @@ func losingNode(ctx SpecContext, namespace string) (*appsv1.Deployment, *corev1.
 	reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
 	rewrite(ctx, source, "2")
 	reached(ctx, v1alpha1.PhaseSucceeded, w)
-	Expect(podsOf(ctx, w)).To(ContainElement(HaveField("Spec.NodeName", added[0].Name)))
-	Expect(k8s.Delete(ctx, added[0])).To(Succeed())
-	return w, added[0]
+	lost := added[0]
+	if podsOf(ctx, w)[0].Spec.NodeName != lost.Name { // The scheduler may have put all Pods on one node.
+		lost = added[1]
+	}
+	Expect(k8s.Delete(ctx, lost)).To(Succeed())
+	return w, lost
 }
