@@ -109,7 +109,10 @@ func (c Copies) candidates(at time.Time) (found []candidate) {
 				date = instant.Latest(date, there.ChangedAt)
 			}
 		}
-		found = append(found, Shared{other.Record.Keys, other.Consumers}.candidates(cmp.Or(date, other.Record.ChangedAt))...)
+		for _, there := range (Shared{other.Record.Keys, other.Consumers}).candidates(cmp.Or(date, other.Record.ChangedAt)) {
+			there.earlier, _ = other.Record.LastHad(other.Record.Fingerprint)
+			found = append(found, there)
+		}
 	}
 	return found
 }

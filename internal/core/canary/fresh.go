@@ -19,15 +19,22 @@ func (p *Peers) freshPeers(candidates []candidate, peers []Peer, source deps.Sou
 		}
 		peer := c.in(Trying)
 		pods, listed := p.Pods[c.ID]
-		peer.Unlisted, peer.SoakEndsAt = !listed, soakEnd(pods, soak)
+		peer.Unlisted, peer.SoakEndsAt = !listed, soakEnd(c.withContent(pods, source), soak)
 		peer.Crashing = slices.ContainsFunc(pods, func(pod freshness.Pod) bool { return pod.Crashing })
-		aboutToGetRequest := c.Request == nil && freshness.ReadBefore(source, c.change, pods)
-		if lasted := !peer.SoakEndsAt.IsZero() && !now.Before(peer.SoakEndsAt); lasted && !peer.Crashing && !aboutToGetRequest {
+		if lasted := !peer.SoakEndsAt.IsZero() && !now.Before(peer.SoakEndsAt); lasted && !peer.Crashing {
 			peer.State = Passed
 		}
 		fresh = append(fresh, peer)
 	}
 	return fresh
+}
+
+// withContent leaves out the Pods that prove nothing because they are older than the content, such as those below a partition.
+func (c candidate) withContent(pods []freshness.Pod, source deps.Source) []freshness.Pod {
+	return slices.DeleteFunc(slices.Clone(pods), func(pod freshness.Pod) bool {
+		hasKeptIt := !pod.ScheduledAt.Before(c.earlier.Since) && pod.ScheduledAt.Before(c.earlier.Until)
+		return freshness.ReadBefore(source, c.change, []freshness.Pod{pod}) && !hasKeptIt && !c.Trusts
+	})
 }
 
 // soakEnd returns when the first of the Pods will have stayed ready for the soak, zero if none is ready.

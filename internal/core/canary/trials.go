@@ -119,6 +119,8 @@ type candidate struct {
 	change time.Time
 	// readsIt is true if the consumer reads one of the changed keys.
 	readsIt bool
+	// earlier is the last time in which the consumer's copy of a shared source had this content before, zero for never.
+	earlier observation.Span
 }
 
 func (s Shared) candidates(change time.Time) (found []candidate) {
@@ -128,7 +130,7 @@ func (s Shared) candidates(change time.Time) (found []candidate) {
 			return key.ChangedAt.Equal(change) && c.Reference.Reads(key.Name)
 		}
 		if !c.ChangedAt.Before(change) {
-			found = append(found, candidate{c, cmp.Or(c.OwnDate, change), slices.ContainsFunc(s.Keys, reads)})
+			found = append(found, candidate{Consumer: c, change: cmp.Or(c.OwnDate, change), readsIt: slices.ContainsFunc(s.Keys, reads)})
 		}
 	}
 	return found

@@ -1,0 +1,41 @@
+package canary
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+func TestOnlyPodsWithTheContentSoakForADeployedCanary(t *testing.T) {
+	since := func(scheduled int) freshness.Pod {
+		return freshness.Pod{
+			ScheduledAt: minute(scheduled), Fetches: []deps.Reference{{Source: bundle}}, Health: freshness.Health{SteadySince: minute(scheduled)},
+		}
+	}
+	for name, tc := range map[string]struct {
+		// The copy has had each letter of contents for an hour, from minute 7 on.
+		contents string
+		pods     []freshness.Pod
+		trusts   bool
+		want     State
+	}{
+		"a new Pod has lasted":                {"ab", []freshness.Pod{since(10), since(100)}, false, Passed},
+		"only a Pod below a partition has":    {"ab", []freshness.Pod{since(10), since(199)}, false, Trying},
+		"no Pod has the content":              {"ab", []freshness.Pod{since(10)}, false, Trying},
+		"a Pod has kept content that is back": {"aba", []freshness.Pod{since(10)}, false, Passed},
+		"the policy trusts the Pods":          {"a", []freshness.Pod{since(1)}, true, Passed},
+	} {
+		staging := tenant{name: "staging", contents: tc.contents}.copy(policy.Policy{})
+		web := &staging.Consumers[0]
+		web.Request, web.Trusts = &v1alpha1.KickRequest{}, tc.trusts
+		candidates := Copies{Own: staging, All: []Copy{staging}}.candidates(staging.Record.ChangedAt)
+		peers := &Peers{Pods: map[ID][]freshness.Pod{web.ID: tc.pods}}
+		if got := peers.freshPeers(candidates, []Peer{{ID: web.ID}}, bundle, 5*time.Minute, minute(200)); got[0].State != tc.want {
+			t.Errorf("%s: the state is %d, want %d", name, got[0].State, tc.want)
+		}
+	}
+}
