@@ -30,7 +30,7 @@ func (w *requestWrite) may(ctx context.Context, verb string) bool {
 	return review.Status.Allowed
 }
 
-// clusterOverrideFaults checks the right to override cluster policies. The review names no namespace, so no RoleBinding counts.
+// clusterOverrideFaults checks the permission to override cluster policies. The review names no namespace, so no RoleBinding counts.
 func (w *requestWrite) clusterOverrideFaults(ctx context.Context, parent *field.Path, override, clusterOverride bool) field.ErrorList {
 	path := parent.Child("clusterOverride")
 	switch {

@@ -63,7 +63,8 @@ func (f *followers) after(key workload.Key, before []canary.Peer) (waiting []wor
 	isIt := func(c canary.Peer) bool { return c.ID == key.ID() }
 	for follower, canaries := range f.awaited {
 		mayBePeer := follower.Namespace == key.Namespace || f.clusterWide[follower]
-		if choosing := canaries == nil && mayBePeer; choosing || slices.ContainsFunc(canaries, isIt) {
+		choosing := canaries == nil && mayBePeer
+		if choosing || slices.ContainsFunc(canaries, isIt) {
 			waiting = append(waiting, follower)
 		}
 	}

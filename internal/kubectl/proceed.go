@@ -54,7 +54,8 @@ func proceed(ctx context.Context, s *session, key workload.Key, override bool) e
 		Stamp: canary.Status.CurrentRollout.ID(), RequestedBy: user, Override: override, ClusterOverride: clusterOverride,
 	}
 	err = s.Client.Patch(ctx, written, client.MergeFrom(canary))
-	if refused := apierrors.IsForbidden(err) || apierrors.IsInvalid(err); refused && canary.Namespace != key.Namespace {
+	refused := apierrors.IsForbidden(err) || apierrors.IsInvalid(err)
+	if refused && canary.Namespace != key.Namespace {
 		return fmt.Errorf("the canary is %s, and you need KICK's override role in that namespace: %w", seenFrom(key, canary), err)
 	} else if err != nil {
 		return fmt.Errorf("let the followers of %s go on: %w", seenFrom(key, canary), err)

@@ -38,7 +38,7 @@ type waiter struct {
 	// written holds the versions of the sources at the first answer, which came at writtenAt.
 	written   map[deps.Source]string
 	writtenAt time.Time
-	// manual is the awaited restart by hand. redirected is true while that restart is on its way to the request.
+	// manual is the awaited manual restart. redirected is true while that restart is on its way to the request.
 	manual     *v1alpha1.ManualRestart
 	redirected bool
 	// awaited holds the awaited changes. It is nil until KICK has read all versions in written.
@@ -105,7 +105,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", shown(w.key), found.Sentence())
 	}
 	if input.PodsUnseen {
-		return checkResult{}, fmt.Errorf("cannot check whether Pods carry the changes: %s", strings.Join(input.Unseen, "; "))
+		return checkResult{}, fmt.Errorf("cannot check whether the Pods have the changes: %s", strings.Join(input.Unseen, "; "))
 	}
 	if missing, err := w.learnChanges(ctx, target, input); missing != "" || err != nil {
 		return checkResult{line: missing}, err
@@ -195,7 +195,9 @@ func (w *waiter) startOver(missing string) (line string) {
 // It does not record the labels and annotations of others, so the record may keep an older version for good.
 func (w *waiter) reached(reading facts.Reading, runs bool) bool {
 	version, awaited := w.written[reading.Source]
-	if order, err := resourceversion.CompareResourceVersion(reading.Read, version); !awaited || err == nil && order >= 0 {
+	order, err := resourceversion.CompareResourceVersion(reading.Read, version)
+	isRead := err == nil && order >= 0
+	if !awaited || isRead {
 		return true
 	}
 	recorded := reading.Read != "" && !reading.WrittenAt.After(reading.ReadAt)
@@ -205,7 +207,7 @@ func (w *waiter) reached(reading facts.Reading, runs bool) bool {
 // conclude prints the assessment of the awaited changes. Later changes do not count.
 func (w *waiter) conclude(input explain.Input) (checkResult, error) {
 	status, wish := input.Status(), w.manual
-	if status != nil { // A later restart by hand may have replaced the awaited one.
+	if status != nil { // A later manual restart may have replaced the awaited one.
 		wish = cmp.Or(stored.CoveringWish(status, wish), wish)
 	}
 	awaited := input.Facts.Concerning(*w.awaited, wish)

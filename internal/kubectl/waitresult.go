@@ -69,7 +69,7 @@ func (r checkResult) tell(s *session, name string, began time.Time, strict bool)
 			r.line = "nothing is left to wait for" // The request's sentence is about its own changes, and would read as a proof.
 		}
 	}
-	claim := "the Pods carry every change made before " + utc(began)
+	claim := "the Pods have every change made before " + utc(began)
 	if r.mountsCSI {
 		claim = "the Pods have what the driver last fetched for their CSI volumes, and their Secrets and ConfigMaps as of " + utc(began)
 	}

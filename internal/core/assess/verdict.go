@@ -65,9 +65,9 @@ func (r Review) verdictWithoutStalePods(excluded []deps.Source) Verdict {
 		return Verdict{OutcomeFresh, "some changes are taken as carried because of adoption: Trust, " +
 			"and every running Pod carries the others"}
 	case len(r.Unfollowed)+len(excluded) > 0:
-		return Verdict{OutcomeFresh, "every running Pod carries the last change of each source that KICK follows" + r.asFetched()}
+		return Verdict{OutcomeFresh, "every running Pod has the last change of each source that KICK follows" + r.asFetched()}
 	default:
-		return Verdict{OutcomeFresh, "every running Pod carries the last change of each source it reads" + r.asFetched()}
+		return Verdict{OutcomeFresh, "every running Pod has the last change of each source it reads" + r.asFetched()}
 	}
 }
 

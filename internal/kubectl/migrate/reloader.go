@@ -103,7 +103,8 @@ func (r *Reloader) triggers(w Workload) foreign.Triggers {
 // coversFutureSources reports whether Reloader also restarts for sources that the Pod template consumes in the future.
 func coversFutureSources(triggers foreign.Triggers) bool {
 	for kind, one := range triggers {
-		if kind != v1alpha1.SecretProviderClass && (one.Auto || one.Unasked) {
+		unlisted := one.Auto || one.Unasked
+		if kind != v1alpha1.SecretProviderClass && unlisted {
 			return true
 		}
 	}

@@ -64,7 +64,8 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	if h.record != nil {
 		h.reborn, last.Read, last.ReadAt = h.record.Reborn, h.record.ResourceVersion, h.record.LastWrite
 	}
-	runs, readSinceTheCall := asked || i.kick.Runs(), !i.query.WrittenBy.IsZero() && last.ReadAt.After(i.query.WrittenBy)
+	runs := asked || i.kick.Runs()
+	readSinceTheCall := !i.query.WrittenBy.IsZero() && last.ReadAt.After(i.query.WrittenBy)
 	switch order, err := resourceversion.CompareResourceVersion(last.Read, h.metadata.ResourceVersion); {
 	case last.Read == "" && asked:
 		h.assumption = "only KICK sees the removal of a key, and it did not answer: you need its restart role, and KICK has to run"

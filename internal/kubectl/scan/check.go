@@ -175,7 +175,8 @@ func (u use) ofPod(pod *freshness.Pod, fetches []deps.Reference, lacks bool) Fin
 	u.reference = deps.Merge(fetches)[0]
 	name := u.reference.Source
 	checked, otherKeys := u.line != nil && !u.trusted, u.reference.Exceeds(deps.Find(u.owner.references, name))
-	if covered := checked && !otherKeys; covered || lacks || u.history.metadata == nil {
+	covered := checked && !otherKeys
+	if covered || lacks || u.history.metadata == nil {
 		return u.finding(pod, lacks)
 	}
 	observed := facts.ObservedIn([]facts.Reading{u.history.reading(u.owner, policy.Scope{}, u.reference)})

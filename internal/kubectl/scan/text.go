@@ -37,7 +37,8 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 			for _, name := range c.Affected() {
 				stale[source.Namespace+"/"+name] = true
 			}
-			if full := n >= mostRowsOfASource || len(rows) > mostRows; full && !wide {
+			full := n >= mostRowsOfASource || len(rows) > mostRows
+			if full && !wide {
 				omitted[source.Entry()]++
 				continue
 			}
