@@ -75,7 +75,7 @@ var _ = Describe("The limits", func() {
 		nextSecond()
 		rewrite(ctx, objects[0], "2")
 		Expect(shows(ctx, append([]string{"wait", "deployment/web", "-n", namespace}, member(ctx, namespace, "edith", "edit")...)...)).To(
-			ContainSubstring("carry every change"))
+			ContainSubstring("have every change"))
 		waited(ctx, w)
 		Expect(revisions(ctx, w)).To(Equal(2))
 

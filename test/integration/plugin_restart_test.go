@@ -57,13 +57,13 @@ var _ = Describe("The restart role", func() {
 		Expect(pipeline.Patch(ctx, copyOf(w), restartPatch("x"))).To(MatchError(ContainSubstring("cannot patch")))
 
 		Expect(k8s.Delete(ctx, existingRequest(ctx, w))).To(Succeed())
-		Expect(shows(ctx, wait...)).To(ContainSubstring("carry every change"))
+		Expect(shows(ctx, wait...)).To(ContainSubstring("have every change"))
 		_, err := requestOf(ctx, w)
 		Expect(err).To(Satisfy(apierrors.IsNotFound), "waiting stores nothing")
 		for i, value := range []string{"2", "3"} {
 			nextSecond()
 			rewrite(ctx, source, value)
-			Expect(shows(ctx, wait...)).To(ContainSubstring("carry every change"))
+			Expect(shows(ctx, wait...)).To(ContainSubstring("have every change"))
 			live(ctx, w)
 			Expect(revisions(ctx, w)).To(Equal(2 + i))
 		}

@@ -19,7 +19,7 @@ import (
 func waited(ctx context.Context, w client.Object) {
 	GinkgoHelper()
 	Expect(shows(ctx, "wait", kubectlName(w), "-n", w.GetNamespace(), "--timeout", patience.String())).To(
-		ContainSubstring("carry every change made before"))
+		ContainSubstring("have every change made before"))
 }
 
 // complains runs kubectl kick wait, which has to fail.

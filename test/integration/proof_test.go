@@ -100,7 +100,7 @@ var _ = Describe("An immutable source that is recreated", func() {
 		create(ctx, secret(namespace, "db", "2"))
 		const advice = "give the source a new name"
 		says(ctx, w, v1alpha1.PhaseSucceeded, advice)
-		Expect(shows(ctx, "wait", "deploy/web", "-n", namespace)).To(And(ContainSubstring(advice), Not(ContainSubstring("carry every"))))
+		Expect(shows(ctx, "wait", "deploy/web", "-n", namespace)).To(And(ContainSubstring(advice), Not(ContainSubstring("have every"))))
 		Eventually(func(g Gomega) []eventsv1.Event {
 			var list eventsv1.EventList
 			g.Expect(k8s.List(ctx, &list, client.InNamespace(namespace))).To(Succeed())

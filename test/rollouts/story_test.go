@@ -186,7 +186,7 @@ func (s *story) kick(arguments ...string) (string, error) {
 // waitSucceeds runs kubectl kick wait.
 func (s *story) waitSucceeds(workload string) {
 	s.t.Helper()
-	s.Expect(s.kick("wait", workload, "--timeout", patience.String())).To(ContainSubstring("carry every change"))
+	s.Expect(s.kick("wait", workload, "--timeout", patience.String())).To(ContainSubstring("have every change"))
 }
 
 // waitFails runs kubectl kick wait for a moment, and returns its complaint. On a busy machine the first moment may be too short.
