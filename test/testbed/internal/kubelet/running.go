@@ -1,6 +1,9 @@
 package kubelet
 
 import (
+	"cmp"
+	"slices"
+
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/test/internal/process"
@@ -18,7 +21,7 @@ type Running struct {
 	Process *process.Process
 }
 
-// Running lists the containers of Pods that have a process now.
+// Running lists the containers of Pods that have a process now, sorted by name.
 func (k *Kubelet) Running(namespace string, selector labels.Selector) []Running {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -34,6 +37,9 @@ func (k *Kubelet) Running(namespace string, selector labels.Selector) []Running 
 			}
 		}
 	}
+	slices.SortFunc(all, func(a, b Running) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Pod, b.Pod), cmp.Compare(a.Container, b.Container))
+	})
 	return all
 }
 
