@@ -56,7 +56,7 @@ func sourceMatters(before, after client.Object) bool {
 }
 
 // stepBatch is how long the steps of a rollout are collected. Each decision lists the Pods, and a rollout has several steps for each Pod.
-const stepBatch = 5 * time.Second
+const stepBatch = 10 * time.Second
 
 // workloadRule queues a workload when it changes. Most updates concern a rollout, which can wait for the restarts that are due.
 func (c *Controller) workloadRule() rule {
