@@ -131,8 +131,13 @@ generate: $(CONTROLLER_GEN) $(CRD_REF_DOCS) ## Generate deepcopy code, CRDs, RBA
 chart: bin/helm ## Generate the chart's CRDs, RBAC and webhooks from config/, and render the chart for Kustomize
 	go run ./hack/chart
 	{ echo '# Generated from charts/kick by "make chart"; DO NOT EDIT.'; \
-	  bin/helm template kick charts/kick --namespace kick-system --kube-version 1.30.0 --set crds.enabled=false; \
+	  bin/helm template kick charts/kick --namespace kick-system --kube-version 1.30.0 --set crds.enabled=false \
+	    --set-json 'userRoles.clusterPolicyReaders=[]'; \
 	} > config/manager/kick.yaml
+	{ echo '# Alert rules for Prometheus, generated from the chart by "make chart"; DO NOT EDIT.'; \
+	  bin/helm template kick charts/kick --kube-version 1.30.0 --set metrics.prometheusRule.enabled=true \
+	    --show-only templates/monitoring.yaml | sed -e '1,/^spec:/d' -e 's/^  //'; \
+	} > charts/kick/files/alerts.yaml
 
 .PHONY: verify
 verify: ## Prove that generated files and the go.mod files are up to date

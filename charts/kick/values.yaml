@@ -15,6 +15,10 @@ namespaceOverride: ""
 # Labels added to every object and to the Pods. The chart's own labels win.
 commonLabels: {}
 
+# The platform that the defaults adapt to: OpenShift, GKE, or Kubernetes for any other. Auto asks the cluster,
+# which helm template cannot do.
+platform: Auto
+
 # Flag --watch-namespaces: the namespaces to work in; empty means all. The namespaces have to exist. With a
 # list, KICK gets Roles in these namespaces and its own, and no cluster-wide rights.
 watchNamespaces: []
@@ -25,6 +29,9 @@ replicas: 2
 
 # The manager's image.
 image:
+  # Replaces the registry in repository, such as mirror.example.com/ghcr. Empty means global.imageRegistry, if
+  # that is set.
+  registry: ""
   # Repository of the manager's image.
   repository: ghcr.io/kick-dev/kick
   # Tag of the image; empty means the chart's appVersion.
@@ -34,7 +41,8 @@ image:
   # When the kubelet pulls the image: Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
 
-# Pull secrets for the image, as a list of {name: …} in KICK's namespace.
+# Pull secrets for the image, as a list of {name: …} in KICK's namespace. The chart adds those of
+# global.imagePullSecrets.
 imagePullSecrets: []
 
 # The manager's service account.
@@ -51,10 +59,9 @@ userRoles:
   # watchNamespaces all four are Roles in each namespace, and you bind them all. Without it there are also
   # <prefix>-cluster-view, <prefix>-cluster-edit and <prefix>-cluster-override, for ClusterKickPolicies.
   create: true
-  # The groups that may read ClusterKickPolicies. kubectl kick needs that right to know which policies apply to
-  # a workload, and no binding within a namespace can give it.
-  clusterPolicyReaders:
-    - system:authenticated
+  # The groups that may read ClusterKickPolicies, which kubectl kick needs to know the policies of a workload.
+  # Auto means [system:authenticated], and no group on GKE, where that group includes every Google account.
+  clusterPolicyReaders: Auto
 
 # The custom resource definitions.
 crds:
@@ -150,6 +157,10 @@ metrics:
     enabled: false
     # Labels of the ServiceMonitor, by which your Prometheus selects it.
     labels: {}
+    # The token that Prometheus sends, as {credentials: {name: …, key: …}} of a Secret in KICK's namespace.
+    # List the token's account in metrics.readers. Empty means Prometheus's own token file, and on OpenShift a
+    # token that the chart creates.
+    authorization: {}
     # How often to scrape, such as 30s; empty means as often as your Prometheus does by default.
     interval: ""
   # Alerts for the Prometheus Operator.
@@ -187,8 +198,9 @@ webhook:
   # Flag --webhook: whether to register and serve the webhooks. Without webhooks KICK needs no certificate. The
   # API server then accepts invalid schedules and forged user names, and KICK ignores override in KickRequests.
   enabled: true
-  # Flag --webhook-port: port of the admission webhooks in the Pod. Their Service listens on 443.
-  port: 9443
+  # Flag --webhook-port: port of the admission webhooks in the Pod. Their Service listens on 443. Auto means
+  # 9443, and 10250 on GKE without hostNetwork, because GKE's firewall lets the control plane reach that port.
+  port: Auto
   # Name of a Secret in KICK's namespace with tls.crt and tls.key, issued for <prefix>-webhook.<namespace>.svc.
   # The Secret replaces cert-manager and needs caBundle.
   existingSecret: ""
@@ -268,6 +280,50 @@ networkPolicy:
   # Destinations that the Pods may connect to, as in a NetworkPolicy's egress; empty means all. Include the API
   # server, the collector of tracing.endpoint and the receivers of notifications.
   egress: []
+
+# Security context of the Pods. Your keys merge with the defaults, and null removes a key. An id of Auto means
+# 65532, and no id on OpenShift, which assigns its own.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: Auto
+  runAsGroup: Auto
+  fsGroup: Auto
+  seccompProfile:
+    type: RuntimeDefault
+
+# Security context of the manager's container. Your keys merge with the defaults, and null removes a key.
+securityContext:
+  allowPrivilegeEscalation: false
+  privileged: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop:
+      - ALL
+
+# Whether the Pods use the network of their nodes, for a control plane that cannot reach Pod addresses. Each
+# replica then needs its own node, with webhook.port, metrics.port and health.port free.
+hostNetwork: false
+
+# With false the Pods run in a user namespace of their own.
+hostUsers: true
+
+# DNS policy of the Pods; empty means ClusterFirst, or ClusterFirstWithHostNet with hostNetwork.
+dnsPolicy: ""
+
+# DNS settings of the Pods: nameservers, searches and options.
+dnsConfig: {}
+
+# Entries for /etc/hosts of the Pods, as a list of {ip: …, hostnames: […]}.
+hostAliases: []
+
+# Runtime class of the Pods; empty means the cluster's default.
+runtimeClassName: ""
+
+# Scheduler of the Pods; empty means the default scheduler.
+schedulerName: ""
+
+# Annotations of the Deployment.
+deploymentAnnotations: {}
 
 # Priority class of the Pods; empty means the cluster's default.
 priorityClassName: ""

@@ -388,25 +388,6 @@ rules:
   verbs: [override]
 
 ---
-# Source: kick/templates/clusterpolicyroles.yaml
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  name: kick-cluster-view
-  labels:
-    app.kubernetes.io/instance: kick
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: kick
-    app.kubernetes.io/version: v0.1.0
-    helm.sh/chart: kick-0.1.0
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: kick-cluster-view
-subjects:
-- {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated"}
-
----
 # Source: kick/templates/generated/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -644,10 +625,10 @@ spec:
       automountServiceAccountToken: true
       terminationGracePeriodSeconds: 30
       securityContext:
+        fsGroup: 65532
+        runAsGroup: 65532
         runAsNonRoot: true
         runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
       containers:
@@ -718,11 +699,11 @@ spec:
             memory: 64Mi
         securityContext:
           allowPrivilegeEscalation: false
-          privileged: false
-          readOnlyRootFilesystem: true
           capabilities:
             drop:
             - ALL
+          privileged: false
+          readOnlyRootFilesystem: true
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname

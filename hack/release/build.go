@@ -82,7 +82,7 @@ const (
 )
 
 // manifestHead holds the Namespace, which Helm does not render.
-const manifestHead = `# KICK %s, rendered from its chart with the values it has by default. Needs cert-manager.
+const manifestHead = `# KICK %s, rendered from its chart with the default values, but no userRoles.clusterPolicyReaders. Needs cert-manager.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -91,12 +91,28 @@ metadata:
 
 func (r *release) renderManifest(ctx context.Context) error {
 	rendered, err := r.helmCommand(ctx, "template", releaseName, r.path(r.chartArchive), "--namespace", releaseNamespace,
-		"--api-versions", "cert-manager.io/v1")
+		"--api-versions", "cert-manager.io/v1", "--set-json", "userRoles.clusterPolicyReaders=[]") // The manifest may go to GKE.
 	if err != nil {
 		return err
 	}
 	text := fmt.Sprintf(manifestHead, r.version, releaseNamespace) + rendered
 	return os.WriteFile(r.path(r.manifest), []byte(text), readable)
+}
+
+// alertsFile holds the alert rules for a Prometheus without the operator.
+const alertsFile = "alerts.yaml"
+
+// extractAlerts takes the rules from the packaged chart, where they link to the runbooks of this release.
+func (r *release) extractAlerts(context.Context) error {
+	files, err := unpackFile(r.path(r.chartArchive))
+	if err != nil {
+		return err
+	}
+	rules, found := files[releaseName+"/files/"+alertsFile]
+	if !found {
+		return fmt.Errorf("%s lacks files/%s: run make chart", r.chartArchive, alertsFile)
+	}
+	return os.WriteFile(r.path(alertsFile), rules.content, readable)
 }
 
 // helmCommand runs Helm without the user's settings.
@@ -117,7 +133,7 @@ func (r *release) built(command string) []binary {
 
 // published are the files that have a checksum.
 func (r *release) published() []string {
-	files := []string{r.chartArchive, r.manifest, krewManifest}
+	files := []string{r.chartArchive, r.manifest, alertsFile, krewManifest}
 	for _, b := range r.binaries {
 		files = append(files, b.file(), b.sbom())
 	}

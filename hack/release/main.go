@@ -90,6 +90,7 @@ func (r *release) run(ctx context.Context) error {
 		{"write the krew manifest", r.writeKrewManifest, false},
 		{"package the chart", r.packageChart, true},
 		{"render the chart", r.renderManifest, false},
+		{"extract the alert rules", r.extractAlerts, false},
 		{"write the checksums", r.writeChecksums, false},
 		{"check the release", r.check, false},
 	} {

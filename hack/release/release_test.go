@@ -142,6 +142,9 @@ func sample(t *testing.T, platforms string) *release {
 	write(t, r.path(r.manifest), "kind: Namespace\n---\nkind: CustomResourceDefinition\n---\n"+
 		"kind: Deployment\nspec: {template: {spec: {containers: [{image: 'registry/kick:v1.2.3'}]}}}\n")
 	writeArchive(t, r.path(r.chartArchive), "version: 1.2.3\nappVersion: v1.2.3\n")
+	if err := r.extractAlerts(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	sum(t, r)
 	if err := r.check(t.Context()); err != nil {
 		t.Fatalf("the sample as it should be: %v", err)
@@ -168,7 +171,7 @@ func write(t *testing.T, path, text string) {
 
 func writeArchive(t *testing.T, path, chart string) {
 	t.Helper()
-	if err := packFile(path, entry{"kick/Chart.yaml", readable, []byte(chart)}); err != nil {
+	if err := packFile(path, entry{"kick/Chart.yaml", readable, []byte(chart)}, entry{"kick/files/alerts.yaml", readable, []byte("groups: []\n")}); err != nil {
 		t.Fatal(err)
 	}
 }

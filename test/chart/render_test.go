@@ -37,7 +37,10 @@ type release struct {
 	name, namespace string
 	values          string // YAML, as in a values file
 	noCertManager   bool
-	lives           string // the namespace that KICK lives in, if it is not the release's
+	kubeVersion     string         // empty for Helm's default
+	apiVersions     []string       // beside those of Kubernetes and cert-manager
+	reused          map[string]any // replaces the chart's defaults, as --reuse-values does
+	lives           string         // the namespace that KICK lives in, if it is not the release's
 }
 
 func (r release) home() string { return cmp.Or(r.lives, r.namespace) }
@@ -68,6 +71,19 @@ func (r release) render(t *testing.T) (manifests, error) {
 	capabilities := common.DefaultCapabilities.Copy()
 	if !r.noCertManager {
 		capabilities.APIVersions = append(slices.Clone(capabilities.APIVersions), "cert-manager.io/v1")
+	}
+	capabilities.APIVersions = slices.Concat(capabilities.APIVersions, r.apiVersions)
+	if r.kubeVersion != "" {
+		version, err := common.ParseKubeVersion(r.kubeVersion)
+		if err != nil {
+			t.Fatal(err)
+		}
+		capabilities.KubeVersion = *version
+	}
+	if r.reused != nil {
+		upgraded := *chart
+		upgraded.Values = r.reused
+		chart = &upgraded
 	}
 	options := common.ReleaseOptions{Name: r.name, Namespace: r.namespace, Revision: 1, IsInstall: true}
 	top, err := util.ToRenderValues(chart, values, options, capabilities)

@@ -47,6 +47,10 @@ and short enough for the longest suffix below (13 characters).
 {{- include "kick.fullname" . }}-metrics
 {{- end -}}
 
+{{- define "kick.metricsReaderName" -}}
+{{- include "kick.fullname" . }}-scraper
+{{- end -}}
+
 {{/*
 Distinguishes the metrics Service from the webhook Service.
 */}}
@@ -212,11 +216,43 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- merge dict (include "kick.selectorLabels" . | fromYaml) .Values.podLabels .Values.commonLabels | toYaml -}}
 {{- end -}}
 
+{{/*
+As in Docker, the first part of a repository is a registry if it has a dot or a port, or is localhost.
+*/}}
+{{- define "kick.imageRepository" -}}
+{{- $registry := .Values.image.registry | default (.Values.global).imageRegistry | default "" | toString | trimSuffix "/" -}}
+{{- if not $registry -}}
+{{- .Values.image.repository -}}
+{{- else if not (regexMatch "^[A-Za-z0-9.-]+(:[0-9]+)?(/[a-z0-9._-]+)*$" $registry) -}}
+{{- $value := ternary "global.imageRegistry" "image.registry" (empty .Values.image.registry) -}}
+{{- fail (printf "%s: %q is no registry: write a host with an optional port and path, such as mirror.example.com/ghcr." $value $registry) -}}
+{{- else -}}
+{{- $path := trimPrefix (print $registry "/") .Values.image.repository -}}
+{{- $registry }}/{{ regexReplaceAll "^(localhost|[^/]*[.:][^/]*)/" $path "" -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+A list of the pull secrets. Parent charts write theirs as names or as {name: …}.
+*/}}
+{{- define "kick.imagePullSecrets" -}}
+{{- $secrets := default list .Values.imagePullSecrets -}}
+{{- $global := (.Values.global).imagePullSecrets -}}
+{{- range ternary $global (list $global) (kindIs "slice" $global) -}}
+{{- if and (kindIs "map" .) .name -}}
+{{- $secrets = append $secrets (pick . "name") -}}
+{{- else if and (kindIs "string" .) . -}}
+{{- $secrets = append $secrets (dict "name" .) -}}
+{{- end -}}
+{{- end -}}
+{{- uniq $secrets | toYaml -}}
+{{- end -}}
+
 {{- define "kick.image" -}}
 {{- if .Values.image.digest -}}
-{{- printf "%s@%s" .Values.image.repository .Values.image.digest -}}
+{{- printf "%s@%s" (include "kick.imageRepository" .) .Values.image.digest -}}
 {{- else -}}
-{{- printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) -}}
+{{- printf "%s:%s" (include "kick.imageRepository" .) (default .Chart.AppVersion .Values.image.tag) -}}
 {{- end -}}
 {{- end -}}
 
@@ -288,6 +324,9 @@ Refuses conflicting values before anything is installed.
 {{- if and .Values.metrics.readers (ne (include "kick.metricsAccess" .) "Authorized") -}}
 {{- fail (printf "metrics.readers is about metrics.access: Authorized, and access is %s: leave it out." (include "kick.metricsAccess" .)) -}}
 {{- end -}}
+{{- if and .Values.metrics.serviceMonitor.authorization (ne (include "kick.metricsAccess" .) "Authorized") -}}
+{{- fail (printf "metrics.serviceMonitor.authorization is about metrics.access: Authorized, and access is %s: leave it out." (include "kick.metricsAccess" .)) -}}
+{{- end -}}
 {{- if and .Values.metrics.serviceMonitor.enabled (eq (include "kick.metricsAccess" .) "None") -}}
 {{- fail "metrics.serviceMonitor.enabled needs metrics to be served, and metrics.access is None." -}}
 {{- end -}}
@@ -299,13 +338,16 @@ Refuses conflicting values before anything is installed.
 {{- $ports = prepend $ports (list "metrics.port" .Values.metrics.port) -}}
 {{- end -}}
 {{- if .Values.webhook.enabled -}}
-{{- $ports = prepend $ports (list "webhook.port" .Values.webhook.port) -}}
+{{- $ports = prepend $ports (list "webhook.port" (include "kick.webhookPort" .)) -}}
 {{- end -}}
 {{- $taken := dict -}}
 {{- range $ports -}}
 {{- $port := last . | int | toString -}}
 {{- if hasKey $taken $port -}}
 {{- fail (printf "%s and %s are both %s: the manager could not listen for both." (get $taken $port) (first .) $port) -}}
+{{- end -}}
+{{- if and $.Values.hostNetwork (has $port (list "10248" "10250")) -}}
+{{- fail (printf "%s: %s is a port of the kubelet, and hostNetwork is true: choose a port that is free on the nodes." (first .) $port) -}}
 {{- end -}}
 {{- $_ := set $taken $port (first .) -}}
 {{- end -}}

@@ -24,7 +24,7 @@ rules:
 - apiGroups: [kick.dev]
   resources: [clusterkickpolicies, kickrequests]
   verbs: [override]
-{{- with .Values.userRoles.clusterPolicyReaders }}
+{{- with include "kick.clusterPolicyReaders" . | fromYamlArray }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -1,4 +1,6 @@
 {{- include "kick.validate" . -}}
+{{- include "kick.validatePod" . -}}
+{{- $podSecurityContext := include "kick.podSecurityContext" . | fromYaml -}}
 {{- $selfSigns := include "kick.selfSigns" . -}}
 {{- $mountsCertificate := and .Values.webhook.enabled (not $selfSigns) -}}
 apiVersion: apps/v1
@@ -8,6 +10,10 @@ metadata:
   namespace: {{ include "kick.namespace" . | quote }}
   labels:
     {{- include "kick.labels" . | nindent 4 }}
+  {{- with .Values.deploymentAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   replicas: {{ int .Values.replicas }}
   revisionHistoryLimit: 3
@@ -15,7 +21,13 @@ spec:
     matchLabels:
       {{- include "kick.selectorLabels" . | nindent 6 }}
   strategy:
-    {{- if .Values.leaderElection.enabled }}
+    {{- if and .Values.leaderElection.enabled .Values.hostNetwork }}
+    # The scheduler keeps Pods with the same host ports apart, so a further Pod might find no node.
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 0
+      maxUnavailable: 1
+    {{- else if .Values.leaderElection.enabled }}
     # A new Pod is ready before an old one goes, so that some replica can answer admission.
     type: RollingUpdate
     rollingUpdate:
@@ -34,7 +46,7 @@ spec:
     spec:
       serviceAccountName: {{ include "kick.serviceAccountName" . | quote }}
       automountServiceAccountToken: true
-      {{- with .Values.imagePullSecrets }}
+      {{- with include "kick.imagePullSecrets" . | fromYamlArray }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -42,13 +54,31 @@ spec:
       priorityClassName: {{ . | quote }}
       {{- end }}
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      {{- with .Values.runtimeClassName }}
+      runtimeClassName: {{ . | quote }}
+      {{- end }}
+      {{- with .Values.schedulerName }}
+      schedulerName: {{ . | quote }}
+      {{- end }}
+      {{- if eq (toString .Values.hostUsers) "false" }}
+      hostUsers: false
+      {{- end }}
+      {{- if .Values.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: {{ default "ClusterFirstWithHostNet" .Values.dnsPolicy }}
+      {{- else if .Values.dnsPolicy }}
+      dnsPolicy: {{ .Values.dnsPolicy }}
+      {{- end }}
+      {{- with .Values.dnsConfig }}
+      dnsConfig:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.hostAliases }}
+      hostAliases:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        seccompProfile:
-          type: RuntimeDefault
+        {{- toYaml $podSecurityContext | nindent 8 }}
       containers:
       - name: manager
         image: {{ include "kick.image" . | quote }}
@@ -91,7 +121,7 @@ spec:
         - --health-probe-bind-address=:{{ int .Values.health.port }}
         - --webhook={{ .Values.webhook.enabled }}
         {{- if .Values.webhook.enabled }}
-        - --webhook-port={{ int .Values.webhook.port }}
+        - --webhook-port={{ include "kick.webhookPort" . }}
         {{- if $selfSigns }}
         - --webhook-cert-secret={{ include "kick.selfSignedSecretName" . }}
         - --webhook-service={{ include "kick.webhookServiceName" . }}
@@ -128,7 +158,7 @@ spec:
         ports:
         {{- if .Values.webhook.enabled }}
         - name: webhook
-          containerPort: {{ int .Values.webhook.port }}
+          containerPort: {{ include "kick.webhookPort" . }}
           protocol: TCP
         {{- end }}
         {{- if ne (include "kick.metricsAccess" .) "None" }}
@@ -164,12 +194,7 @@ spec:
           {{- toYaml . | nindent 10 }}
         {{- end }}
         securityContext:
-          allowPrivilegeEscalation: false
-          privileged: false
-          readOnlyRootFilesystem: true
-          capabilities:
-            drop:
-            - ALL
+          {{- include "kick.securityContext" . | nindent 10 }}
         {{- if or $mountsCertificate .Values.extraVolumeMounts }}
         volumeMounts:
         {{- if $mountsCertificate }}
@@ -187,7 +212,8 @@ spec:
       - name: webhook-certs
         secret:
           secretName: {{ include "kick.webhookSecretName" . | quote }}
-          defaultMode: 0440
+          {{- /* Without an fsGroup the files belong to root, and the manager could not read them with mode 0440. */}}
+          defaultMode: {{ ternary "0440" "0444" (hasKey $podSecurityContext "fsGroup") }}
       {{- end }}
       {{- with .Values.extraVolumes }}
       {{- toYaml . | nindent 6 }}

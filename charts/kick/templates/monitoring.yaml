@@ -1,5 +1,33 @@
 {{- $access := include "kick.metricsAccess" . }}
-{{- with .Values.metrics.readers }}
+{{- $readers := default list .Values.metrics.readers }}
+{{- $authorization := .Values.metrics.serviceMonitor.authorization }}
+{{- if include "kick.createsMetricsToken" . }}
+{{- $name := include "kick.metricsReaderName" . }}
+{{- $readers = append $readers (dict "name" $name "namespace" (include "kick.namespace" .)) }}
+{{- $authorization = dict "credentials" (dict "name" $name "key" "token") }}
+---
+# This account may read the metrics and nothing else.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}
+  namespace: {{ include "kick.namespace" . | quote }}
+  labels:
+    {{- include "kick.labels" . | nindent 4 }}
+automountServiceAccountToken: false
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}
+  namespace: {{ include "kick.namespace" . | quote }}
+  labels:
+    {{- include "kick.labels" . | nindent 4 }}
+  annotations:
+    kubernetes.io/service-account.name: {{ $name }}
+type: kubernetes.io/service-account-token
+{{- end }}
+{{- with $readers }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -51,7 +79,10 @@ spec:
     {{- with .Values.metrics.serviceMonitor.interval }}
     interval: {{ . }}
     {{- end }}
-    {{- if eq $access "Authorized" }}
+    {{- if $authorization }}
+    authorization:
+      {{- toYaml $authorization | nindent 6 }}
+    {{- else if eq $access "Authorized" }}
     bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
     {{- end }}
     tlsConfig:
