@@ -89,14 +89,19 @@ func policyToDraw(ctx context.Context, p *plugin, files *policyFiles, name strin
 func storedPolicy(ctx context.Context, cluster *connection.Cluster, typed string) (v1alpha1.Policy, error) {
 	kind, name := path.Split(strings.ToLower(typed))
 	own, clusterWide := &v1alpha1.KickPolicy{}, &v1alpha1.ClusterKickPolicy{}
+	clusterErr := cluster.Client.Get(ctx, types.NamespacedName{Name: name}, clusterWide)
+	if apierrors.IsForbidden(clusterErr) {
+		installed, _ := cluster.Manager(ctx)
+		clusterErr = fmt.Errorf("%w; %s", clusterErr, installed.PolicyReaderRemedy())
+	}
 	if kind == "ckp/" || strings.HasPrefix(kind, "clusterkickpolic") {
-		return clusterWide, cluster.Client.Get(ctx, types.NamespacedName{Name: name}, clusterWide)
+		return clusterWide, clusterErr
 	}
 	switch err := cluster.Client.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, own); {
 	case err == nil:
 		return own, nil
-	case kind == "" && apierrors.IsNotFound(err) && cluster.Client.Get(ctx, types.NamespacedName{Name: name}, clusterWide) == nil:
-		return clusterWide, nil
+	case kind == "" && apierrors.IsNotFound(err) && !apierrors.IsNotFound(clusterErr):
+		return clusterWide, clusterErr
 	default:
 		return nil, fmt.Errorf("get the policy %s of namespace %s: %w", name, cluster.Namespace, err)
 	}

@@ -73,7 +73,7 @@ func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, erro
 func (m migrationReader) policies(ctx context.Context, into *migrate.Cluster) error {
 	if installed, _ := m.Manager(ctx); m.everywhere && installed.Watches(metav1.NamespaceAll) { // KICK may not be installed yet.
 		var existing v1alpha1.ClusterKickPolicyList
-		if err := m.listIfAllowed(ctx, "ClusterKickPolicies that exist", &existing); err != nil {
+		if err := m.listIfAllowed(ctx, "ClusterKickPolicies ("+installed.PolicyReaderRemedy()+")", &existing); err != nil {
 			return err
 		}
 		into.Whole, into.ClusterPolicies = true, existing.Items

@@ -9,13 +9,13 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/policy"
-	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
-// overridesCluster reports whether one of the policies needs the override of cluster policies, and the user has that right. Without
-// the right an override still passes the other policies.
-func (s *session) overridesCluster(ctx context.Context, override bool, policies []policy.Policy) (bool, error) {
-	if !override || !slices.ContainsFunc(policies, func(p policy.Policy) bool { return p.NeedsClusterOverride }) {
+// overridesCluster reports whether a policy needs the override of cluster policies, and the user has that permission. An unseen policy
+// may need it. Without the permission an override still bypasses the other policies.
+func (s *session) overridesCluster(ctx context.Context, override, unseen bool, policies []policy.Policy) (bool, error) {
+	needed := unseen || slices.ContainsFunc(policies, func(p policy.Policy) bool { return p.NeedsClusterOverride })
+	if !override || !needed {
 		return false, nil
 	}
 	review := &authorizationv1.SelfSubjectAccessReview{}
@@ -35,8 +35,7 @@ func (s *session) overridesCanary(ctx context.Context, followers []*v1alpha1.Kic
 	if !unseen && !slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return clusterHolder(r.Status.Gate) != "" }) {
 		return false, nil
 	}
-	installed, _ := s.Manager(ctx) // A user who may not read KICK's Deployment may still proceed.
-	policies, err := inspect.Scopes(s.Cluster, installed).Policies(ctx, s.Namespace)
+	policies, policiesUnseen, err := s.readablePolicies(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -46,7 +45,7 @@ func (s *session) overridesCanary(ctx context.Context, followers []*v1alpha1.Kic
 		asks := holdsUnseen || slices.ContainsFunc(followers, holds)
 		return !p.NeedsClusterOverride || !asks
 	})
-	may, err := s.overridesCluster(ctx, true, policies)
+	may, err := s.overridesCluster(ctx, true, policiesUnseen, policies)
 	if err == nil && !may && len(policies) > 0 {
 		err = fmt.Errorf("%s asks for the canary and has overrideRight Cluster: you need the right to override clusterkickpolicies, "+
 			"which only a ClusterRoleBinding gives", policies[0].Title())

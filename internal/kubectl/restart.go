@@ -86,7 +86,7 @@ func (s restarter) restart(ctx context.Context, chosen selection) error {
 	if err == nil && !installed.Watches(s.Namespace) {
 		return installation.NotWatched(s.Namespace)
 	}
-	restarts, failures := s.askAll(ctx, installed, chosen)
+	restarts, failures := s.askAll(ctx, chosen)
 	if s.options.wait {
 		var cancel context.CancelFunc
 		ctx, cancel = watchtools.ContextWithOptionalTimeout(ctx, max(s.options.timeout, 0))
@@ -108,8 +108,8 @@ func (s restarter) restart(ctx context.Context, chosen selection) error {
 }
 
 // askAll asks for the restart of each chosen workload. A failure does not stop the others.
-func (s restarter) askAll(ctx context.Context, installed *installation.Manager, chosen selection) (restarts []asked, failures error) {
-	policies, err := inspect.Scopes(s.Cluster, installed).Policies(ctx, s.Namespace)
+func (s restarter) askAll(ctx context.Context, chosen selection) (restarts []asked, failures error) {
+	policies, unseen, err := s.readablePolicies(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (s restarter) askAll(ctx context.Context, installed *installation.Manager, 
 	if err != nil {
 		return nil, err
 	}
-	clusterOverride, err := s.overridesCluster(ctx, s.options.override, policies)
+	clusterOverride, err := s.overridesCluster(ctx, s.options.override, unseen, policies)
 	if err != nil {
 		return nil, err
 	}
@@ -126,12 +126,16 @@ func (s restarter) askAll(ctx context.Context, installed *installation.Manager, 
 	workloads.Rollouts = &workload.ListedRollouts{Live: s.Client}
 	for _, target := range targets {
 		runner, _ := workloads.Runner(ctx, target) // The request tells a user who may not look.
-		switch scope, name := policy.ScopeOf(policies, target.Described()), shown(target.Key); {
+		scope, name := policy.ScopeOf(policies, target.Described()), shown(target.Key)
+		unknown := unseen && !scope.Managed()
+		switch {
 		case runner != nil && len(chosen.named) > 0:
 			failures = errors.Join(failures, fmt.Errorf("%s only lends its template to %s: restart that", name, shown(runner.Key)))
 		case runner != nil:
 			s.say("%s: skipped, because it only lends its template to %s", name, shown(runner.Key))
-		case scope.Managed():
+		case unknown && !inspect.ShownManaged(ctx, s.Cluster, target):
+			failures = errors.Join(failures, fmt.Errorf("%s: cannot check whether KICK manages it, so no restart is requested", name))
+		case unknown, scope.Managed():
 			written, err := s.ask(ctx, target, &v1alpha1.ManualRestart{
 				RequestedAt: metav1.NewMicroTime(s.Now().UTC().Truncate(time.Microsecond)), RequestedBy: user,
 				Reason: s.options.reason, Override: s.options.override, ClusterOverride: clusterOverride,

@@ -13,7 +13,9 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
 // selection chooses workloads as kubectl rollout restart does: by name, or else by kinds and labels.
@@ -149,6 +151,17 @@ func parseWorkload(namespace string, arguments []string) (workload.Key, error) {
 
 // shown formats a workload as kind/name, which the commands also accept.
 func shown(key workload.Key) string { return key.ID().String() }
+
+// readablePolicies returns the policies of the user's namespace. If the user may not read some, it says so and reports them as unseen.
+func (s *session) readablePolicies(ctx context.Context) (policies []policy.Policy, unseen bool, err error) {
+	installed, _ := s.Manager(ctx) // The defaults stand in for a Deployment that the user may not read.
+	scopes := inspect.Scopes(s.Cluster, installed)
+	policies, err = scopes.Policies(ctx, s.Namespace)
+	if unseen = inspect.UnseenPolicies(scopes) != ""; unseen {
+		s.remark("Not seen: %s.", inspect.UnseenPolicies(scopes))
+	}
+	return policies, unseen, err
+}
 
 // notManaged says that no policy selects a workload.
 func notManaged(key workload.Key) string {

@@ -37,6 +37,7 @@ func newTimeline(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			_, _, _ = s.readablePolicies(ctx) // For its remark, as in status.
 			requests := slices.DeleteFunc(list.Items, func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
 			for i := range requests {
 				s.NameCanary(ctx, &requests[i])

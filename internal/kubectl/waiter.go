@@ -98,6 +98,12 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		return checkResult{}, err
 	}
 	gathered := input.Facts
+	if unseen := input.PoliciesUnseen; unseen != "" {
+		if !gathered.Scope.Managed() {
+			return checkResult{}, fmt.Errorf("cannot wait for %s: %s. Not seen: %s", shown(w.key), input.UnseenSelection(), unseen)
+		}
+		input.Warnings = append(input.Warnings, "not seen: "+unseen)
+	}
 	if !gathered.Scope.Managed() {
 		return checkResult{}, fmt.Errorf("%s, so KICK brings no change to its Pods", notManaged(w.key))
 	}

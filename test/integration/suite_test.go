@@ -77,9 +77,16 @@ var _ = BeforeSuite(func(ctx context.Context) {
 // startTestbed starts a control plane and points bed and k8s at it.
 func startTestbed(ctx context.Context) {
 	GinkgoHelper()
+	startTestbedWith(ctx, map[string]string{})
+}
+
+// startTestbedWith is startTestbed with the executables of further images.
+func startTestbedWith(ctx context.Context, images map[string]string) {
+	GinkgoHelper()
 	manager, err := filepath.Abs("../../bin/manager")
 	Expect(err).NotTo(HaveOccurred())
 	Expect(manager).To(BeAnExistingFile(), "run `make build`, or `make test-integration`, which does")
+	images[image] = manager
 
 	binaries, err := testbed.Build(ctx, testbed.BuildOptions{Out: GinkgoWriter})
 	Expect(err).NotTo(HaveOccurred())
@@ -87,7 +94,7 @@ func startTestbed(ctx context.Context) {
 	Expect(err).NotTo(HaveOccurred())
 	bed, err = testbed.Start(ctx, testbed.Options{
 		Dir: dir, Binaries: binaries, CertManager: true, Out: GinkgoWriter,
-		Images: map[string]string{image: manager},
+		Images: images,
 	})
 	Expect(err).NotTo(HaveOccurred())
 	config := bed.RESTConfig()

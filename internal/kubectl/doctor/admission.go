@@ -1,8 +1,10 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -74,6 +76,10 @@ func checkWebhooks(ctx context.Context, e *examination) {
 	checkAnswers(ctx, e)
 }
 
+// timedOut matches the API server's errors for a webhook whose packets are dropped. EKS refuses an address outside its network.
+var timedOut = regexp.MustCompile(`(?i)failed calling webhook.*(deadline exceeded|timeout\b[^=]|timeout$|timed out|address is not allowed)` +
+	`|request did not complete within`)
+
 // checkAnswers creates an invalid policy in a dry run, which the webhook must refuse.
 func checkAnswers(ctx context.Context, e *examination) {
 	probe := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: e.Namespace, GenerateName: "kick-doctor-"}}
@@ -89,6 +95,11 @@ func checkAnswers(ctx context.Context, e *examination) {
 	case apierrors.IsForbidden(err):
 		e.found(Unseen, "run the doctor as somebody who may create policies in namespace "+e.Namespace,
 			"whether they answer: you may not create policies, not even in a dry run")
+	case timedOut.MatchString(err.Error()):
+		port := cmp.Or(e.manager.Argument("webhook-port"), "9443")
+		e.found(Problem, "let the control plane reach TCP port "+port+" of KICK's Pods, by a firewall rule or on GKE with the chart value "+
+			"webhook.port: 10250; if it cannot reach Pod addresses, as on EKS with an overlay network, set hostNetwork: true",
+			"the API server cannot reach port %s of KICK's Pods: %v", port, err)
 	default:
 		e.found(Problem, "see whether the replicas are ready, whether the API server reaches them, and whether it trusts the certificate",
 			"the API server does not get an answer: %v", err)

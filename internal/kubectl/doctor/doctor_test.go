@@ -212,6 +212,8 @@ func kindOf(object runtime.Object) string {
 	switch object.(type) {
 	case *appsv1.DeploymentList:
 		return "deployments"
+	case *v1alpha1.ClusterKickPolicyList:
+		return "clusterkickpolicies"
 	case *v1alpha1.KickLedgerList:
 		return "kickledgers"
 	case *admissionregistrationv1.ValidatingWebhookConfigurationList:

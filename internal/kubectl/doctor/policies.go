@@ -42,6 +42,10 @@ func nameOf(of v1alpha1.Policy) string {
 
 // checkPolicies looks for policies that a person has to mend.
 func checkPolicies(ctx context.Context, e *examination) {
+	unseen := e.watches(metav1.NamespaceAll) && apierrors.IsForbidden(e.Client.List(ctx, &v1alpha1.ClusterKickPolicyList{}))
+	if unseen {
+		e.found(Unseen, e.manager.PolicyReaderRemedy(), "ClusterKickPolicies: you may not list them, so no check covers them")
+	}
 	stored, err := e.policies(ctx)
 	if e.failed(err, "the policies of all namespaces") {
 		return
@@ -72,7 +76,7 @@ func checkPolicies(ctx context.Context, e *examination) {
 			"in namespaces that this KICK does not work in: %d, the first is %s", len(outside), outside[0])
 	}
 	switch {
-	case len(stored) == 0:
+	case len(stored) == 0 && !unseen:
 		e.found(Warning, "make a KickPolicy: kubectl kick preview -f shows what it would do", "there are none, so KICK does nothing")
 	case bad == 0 && len(inForce) > 0:
 		reportAllInForce(e, inForce[v1alpha1.KindPolicy], inForce[v1alpha1.KindClusterPolicy])

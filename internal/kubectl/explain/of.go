@@ -31,6 +31,8 @@ type Input struct {
 	Standings map[deps.Source]SourceState
 	// Unseen lists what the plugin could not read.
 	Unseen []string
+	// PoliciesUnseen is the entry of Unseen about policies, empty if the user may read them all.
+	PoliciesUnseen string
 	// Warnings name the annotations of the workload that have no effect.
 	Warnings []string
 	// Blind is true if the change times could not be read at all, so that nothing can be decided.
@@ -47,6 +49,14 @@ func (in Input) Status() *v1alpha1.KickRequestStatus {
 		return nil
 	}
 	return &in.Request.Status
+}
+
+// UnseenSelection says what is known of a workload that none of the readable policies selects.
+func (in Input) UnseenSelection() string {
+	if in.Request != nil && in.Request.Status.Ready().Reason != v1alpha1.ReasonNotManaged {
+		return "the KickRequest shows that KICK manages the workload, by a policy that you may not read"
+	}
+	return "a policy that you may not read may select the workload"
 }
 
 // LeftOut lists the sources of the workload whose changes do not count.
@@ -80,6 +90,10 @@ func Of(in Input) Report {
 	}
 	if in.Request != nil {
 		r.Request, r.History = requestOf(in.Request), in.Request.Status.History
+	}
+	if r.PoliciesUnseen = in.PoliciesUnseen != ""; r.PoliciesUnseen && !in.Facts.Scope.Managed() {
+		r.Verdict, r.Decision = Verdict{Outcome: Undecided, Text: "cannot check: " + in.UnseenSelection()}, undecidable(in)
+		return r
 	}
 	if !in.Facts.Scope.Managed() && in.Request == nil {
 		r.Verdict = Verdict{Outcome: Undecided, Text: "not judged: no policy selects the workload"}
@@ -284,6 +298,9 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 	switch {
 	case step.Stamp != "" && in.Guessed:
 		return Decision{Action: ActionUnknown, Message: "a restart seems due, but you may not check whether every required source exists" +
+			quoteRequest(in.Request)}
+	case step.Stamp != "" && in.PoliciesUnseen != "":
+		return Decision{Action: ActionUnknown, Message: "a restart seems due, but a policy that you may not read may block it" +
 			quoteRequest(in.Request)}
 	case step.Stamp != "":
 		decision.Action = ActionRestart

@@ -19,8 +19,10 @@ type Report struct {
 	// Policies names the policies that apply. Force says whether they are Acting, DryRun or Suspended.
 	Policies []string `json:"policies,omitempty"`
 	Force    string   `json:"force,omitempty"`
-	Request  *Request `json:"request,omitempty"`
-	Sources  []Source `json:"sources,omitempty"`
+	// PoliciesUnseen is true if further policies may apply, which the user may not read.
+	PoliciesUnseen bool     `json:"policiesUnseen,omitempty"`
+	Request        *Request `json:"request,omitempty"`
+	Sources        []Source `json:"sources,omitempty"`
 	// Evidence of the Pods, newest change first.
 	Evidence []Evidence `json:"evidence,omitempty"`
 	Rollout  string     `json:"rollout"`

@@ -36,6 +36,9 @@ func (r Report) WriteText(out io.Writer) error {
 }
 
 func policies(r Report) string {
+	if len(r.Policies) == 0 && r.PoliciesUnseen {
+		return "unknown, see below"
+	}
 	if len(r.Policies) == 0 {
 		return "none selects the workload"
 	}

@@ -46,7 +46,7 @@ func (i *Inspector) Gather(ctx context.Context, target *workload.Workload) (expl
 		Namespace: target.Key.Namespace, Kind: target.Key.Kind, Name: target.Key.Name, Now: i.cluster.Now(),
 		Settings: Settings(i.installed), Request: present, Facts: gathered,
 		Standings: sources.bySource, Unseen: append(r.notes, sources.unlisted()...), Blind: blind, Guessed: sources.guessed,
-		Warnings: sources.warnings, PodsUnseen: r.podsUnseen,
+		Warnings: sources.warnings, PodsUnseen: r.podsUnseen, PoliciesUnseen: i.policies.unseen,
 	}, nil
 }
 

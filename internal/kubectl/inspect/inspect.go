@@ -60,7 +60,7 @@ func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*I
 	case !installed.Watches(namespace):
 		i.note("%v", installation.NotWatched(namespace))
 	}
-	i.installed = installed
+	i.installed, i.policies.installed = installed, installed
 	i.ledger, err = ledger.Read(ctx, cluster.Client, cluster.KickNamespace, namespace)
 	switch {
 	case apierrors.IsForbidden(err):

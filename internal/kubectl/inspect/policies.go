@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/budget"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
@@ -20,9 +21,22 @@ import (
 // Scopes reads policies and what they select, as the installed KICK does.
 func Scopes(c *connection.Cluster, installed *installation.Manager) *facts.Scopes {
 	return &facts.Scopes{
-		Cache: &policyReader{Reader: c.Client}, Workloads: c.Workloads(), Sources: &source.Reader{Cache: c.Client, Live: c.Client},
-		Budgets: budget.Reader{Client: c.Client}, Reserved: c.KickNamespace, Watched: installed.Watched(),
+		Cache: &policyReader{Reader: c.Client, installed: installed}, Sources: &source.Reader{Cache: c.Client, Live: c.Client},
+		Workloads: c.Workloads(), Budgets: budget.Reader{Client: c.Client}, Reserved: c.KickNamespace, Watched: installed.Watched(),
 	}
+}
+
+// UnseenPolicies says why the policies that were read through the result of Scopes may be incomplete. It is empty if they are complete.
+func UnseenPolicies(scopes *facts.Scopes) string { return scopes.Cache.(*policyReader).unseen }
+
+// ShownManaged reports whether KICK itself shows that it manages a workload: it has a request for it, or follows one of its sources.
+// A failed read shows nothing.
+func ShownManaged(ctx context.Context, c *connection.Cluster, target *workload.Workload) bool {
+	if present, _ := c.Request(ctx, target); present != nil && present.Status.Ready().Reason != v1alpha1.ReasonNotManaged {
+		return true
+	}
+	readings, _ := AskForReadings(ctx, c.Client, target)
+	return slices.ContainsFunc(readings, func(reading facts.Reading) bool { return !reading.Missing })
 }
 
 // Assume makes the inspector work as if a policy were stored, and as if KICK had then read the sources for the first time.
@@ -43,6 +57,7 @@ func (i *Inspector) Scopes() *facts.Scopes {
 // policyReader serves the policies that the user may see. The user may lack all rights outside one namespace.
 type policyReader struct {
 	client.Reader
+	installed *installation.Manager
 	// assumed is a policy to serve as if it were stored, nil for none.
 	assumed v1alpha1.Policy
 	// unseen says what was left out, empty for nothing.
@@ -75,7 +90,7 @@ func (r *policyReader) List(ctx context.Context, list client.ObjectList, options
 			list.Items = append(list.Items, *assumed)
 		}
 		if apierrors.IsForbidden(err) {
-			r.unseen, err = "ClusterKickPolicies: you may not list them, so KICK may know more policies than are shown", nil
+			r.unseen, err = "ClusterKickPolicies: you may not list them; "+r.installed.PolicyReaderRemedy(), nil
 		}
 		if meta.IsNoMatchError(err) { // The installed KICK is older than the plugin.
 			err = nil

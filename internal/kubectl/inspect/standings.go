@@ -75,6 +75,8 @@ func (s *standings) standing(
 		return explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and is optional"}
 	case metadata.Labels[policy.IgnoreLabel] == "true":
 		return explain.SourceState{Standing: explain.Ignored, Detail: "has the label " + policy.IgnoreLabel}
+	case !scope.Managed() && s.records.policies.unseen != "":
+		return explain.SourceState{Standing: explain.Unseen, Detail: "depends on policies that you may not read"}
 	case !scope.Managed():
 		return explain.SourceState{Standing: explain.NotCovered, Detail: "no policy selects the workload"}
 	}

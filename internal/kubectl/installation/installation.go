@@ -130,6 +130,15 @@ func NotWatched(namespace string) error {
 	return fmt.Errorf("KICK does not work in namespace %s: it is not among its --watch-namespaces", namespace)
 }
 
+// PolicyReaderRemedy says how a user gets to read ClusterKickPolicies. The chart gives roles and Deployment the same prefix.
+func (m *Manager) PolicyReaderRemedy() string {
+	role := "kick-cluster-view (its default name)"
+	if m != nil {
+		role = m.Deployment.Name + "-cluster-view"
+	}
+	return "ask an administrator for a ClusterRoleBinding to the role " + role
+}
+
 // MaxConcurrent is how many workloads of the cluster may restart at the same time.
 func (m *Manager) MaxConcurrent() int {
 	limit, err := strconv.Atoi(m.Argument("max-concurrent-restarts"))

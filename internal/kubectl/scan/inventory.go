@@ -49,6 +49,8 @@ type inventory struct {
 	policies        []v1alpha1.Policy
 	namespaceLabels map[string]labels.Set
 	requests        map[types.UID]*v1alpha1.KickRequest
+	// policiesUnseen says why the policies may be incomplete, empty if they are complete.
+	policiesUnseen string
 	// answers holds what KICK's webhook has said of a source. Read is empty if it was asked in vain.
 	answers map[source.Key]facts.Reading
 	// sources holds the metadata by kind and namespace. It lacks the kinds that the user may not list.
@@ -248,7 +250,9 @@ func (i *inventory) readRequests(ctx context.Context) error {
 }
 
 func (i *inventory) readPolicies(ctx context.Context) (err error) {
-	i.policies, err = inspect.Scopes(i.Cluster, i.kick).Stored(ctx, i.query.Namespace)
+	scopes := inspect.Scopes(i.Cluster, i.kick)
+	i.policies, err = scopes.Stored(ctx, i.query.Namespace)
+	i.policiesUnseen = inspect.UnseenPolicies(scopes)
 	if err != nil || !slices.ContainsFunc(i.policies, func(p v1alpha1.Policy) bool { return p.GetNamespace() == "" }) {
 		return err
 	}

@@ -22,6 +22,8 @@ type Restart struct {
 	// Automatic is true if nobody has to act. Summary says who restarts the Pods, or else why nothing does.
 	Automatic bool   `json:"automatic"`
 	Summary   string `json:"summary"`
+	// Unknown is true if the user may not read what decides on a restart.
+	Unknown bool `json:"unknown,omitempty"`
 	// Remedy is what a person can do: a command, where there is one.
 	Remedy string `json:"remedy,omitempty"`
 }
@@ -52,6 +54,8 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 		return Restart{Summary: "a restart would start a release of " + o.runsAs, Remedy: "delete the Pods of " + o.String()}
 	case o.workload.Rollout().OnDelete:
 		return Restart{Summary: "its update strategy is OnDelete", Remedy: "delete the Pods of " + o.String()}
+	case u.review == nil && i.policiesUnseen != "" && !i.kickAbsent():
+		return Restart{Unknown: true, Summary: "KICK may restart it, by a policy that you may not read", Remedy: "kubectl kick status " + target}
 	case !o.scope.Managed() || i.kickAbsent():
 		command := workload.RestartCommand(o.workload.Key.Kind)
 		if !workload.BuiltIn(o.workload.Key.Kind) {

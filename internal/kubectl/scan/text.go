@@ -186,13 +186,15 @@ func (c *Consumer) Sentence() string {
 		return said + ", because " + c.Why
 	case restart.Automatic:
 		return said + "; waiting for " + restart.Summary
+	case restart.Unknown:
+		return said + "; " + restart.Summary
 	default:
 		return said + "; nothing will restart it, because " + restart.Summary + "; to fix: " + restart.Remedy
 	}
 }
 
 func (r Restart) short() string {
-	if r.Automatic {
+	if r.Automatic || r.Unknown {
 		return r.Summary
 	}
 	return "nothing: " + r.Summary

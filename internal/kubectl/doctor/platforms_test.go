@@ -1,0 +1,54 @@
+package doctor_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/doctor"
+)
+
+func (h *fakeCluster) diagnosis(t *testing.T) string {
+	t.Helper()
+	var out strings.Builder
+	if err := doctor.WriteText(&out, doctor.Examine(t.Context(), h.input(t))); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+func TestAnUnreachableWebhookGetsItsPortAndBothRemedies(t *testing.T) {
+	const call = `failed calling webhook "kickpolicy.kick.dev": Post "https://kick-webhook.kick-system.svc:443/validate?timeout=10s": `
+	for answer, unreachable := range map[string]bool{
+		call + "context deadline exceeded":                                            true,
+		call + "dial tcp 10.4.0.7:9444: i/o timeout":                                  true,
+		call + "request canceled (Client.Timeout exceeded while awaiting headers)":    true,
+		call + "Address is not allowed":                                               true,
+		"Timeout: request did not complete within requested timeout":                  true,
+		call + `no endpoints available for service "kick-webhook"`:                    false,
+		call + "tls: failed to verify certificate: x509: signed by unknown authority": false,
+	} {
+		h := healthy(t)
+		h.answer = errors.New(answer)
+		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--webhook-port=9444"}
+		said := h.diagnosis(t)
+		for _, advice := range []string{"port 9444", "firewall", "webhook.port: 10250", "hostNetwork: true"} {
+			if strings.Contains(said, advice) != unreachable {
+				t.Errorf("after %q, want %q in the output: %t\n%s", answer, advice, unreachable, said)
+			}
+		}
+	}
+}
+
+func TestUnreadableClusterPoliciesDoNotCountAsNone(t *testing.T) {
+	h := healthy(t)
+	lose[*v1alpha1.KickPolicy](h)
+	h.hidden["clusterkickpolicies"] = true
+	get[*appsv1.Deployment](h).Name = "restarter"
+	if said := h.diagnosis(t); !strings.Contains(said, "restarter-cluster-view") || strings.Contains(said, "KICK does nothing") {
+		t.Errorf("want the role to bind, and no claim that there is no policy:\n%s", said)
+	}
+}

@@ -1,0 +1,77 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// formerCommit is a version that users have installed, and formerImage the name under which its manager runs here.
+const formerCommit, formerImage = "b716cea", "former.test/kick"
+
+// buildFormer returns the chart and the manager of formerCommit. It skips the spec if the clone lacks that commit.
+func buildFormer(ctx context.Context) (chart, manager string) {
+	GinkgoHelper()
+	tree := GinkgoT().TempDir()
+	archive := filepath.Join(tree, "sources.tar")
+	if out, err := exec.CommandContext(ctx, "git", "-C", "../..", "archive", "--output", archive, formerCommit).CombinedOutput(); err != nil {
+		Skip("this clone lacks commit " + formerCommit + ": " + string(out))
+	}
+	for _, words := range [][]string{{"tar", "-xf", archive}, {"go", "build", "-buildvcs=false", "-ldflags=-s -w", "./cmd/manager"}} {
+		command := exec.CommandContext(ctx, words[0], words[1:]...)
+		command.Dir = tree
+		out, err := command.CombinedOutput()
+		Expect(err).NotTo(HaveOccurred(), string(out))
+	}
+	chart = filepath.Join(tree, "charts", "kick")
+	values, err := os.ReadFile(filepath.Join(chart, "values.yaml"))
+	Expect(err).NotTo(HaveOccurred())
+	Expect(os.WriteFile(filepath.Join(chart, "values.yaml"), []byte(strings.Replace(string(values), image, formerImage, 1)), 0o600)).To(Succeed())
+	return chart, filepath.Join(tree, "manager")
+}
+
+var _ = Describe("An upgrade from an earlier commit", longStory, func() {
+	It("keeps the values, restarts nothing, and finishes a waiting restart", func(ctx SpecContext) {
+		formerChart, formerManager := buildFormer(ctx)
+		shared, sharedClient := bed, k8s
+		startTestbedWith(ctx, map[string]string{formerImage: formerManager})
+		DeferCleanup(func(ctx context.Context) {
+			stopTestbed(ctx)
+			bed, k8s = shared, sharedClient
+		})
+		home, quiet, waiting := newNamespace(ctx), newNamespace(ctx), newNamespace(ctx)
+		install(ctx, home, formerChart, "workers: 7")
+		fresh, stale := deployment(quiet, "web", envFromSecret("db")), deployment(waiting, "web", envFromSecret("db"))
+		adopted(ctx, quiet, secret(quiet, "db", "1"), fresh)
+		source := secret(waiting, "db", "1")
+		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Schedule = closedNow() }, source, stale)
+		rewrite(ctx, source, "2")
+		reached(ctx, v1alpha1.PhaseWaitingForGate, stale)
+
+		upgrade := []string{"upgrade", release, chart, "--namespace", home, "--server-side=true", "--force-conflicts"}
+		Expect(helm(ctx, append(upgrade, "--reuse-values", "--dry-run=server")...)).To(ContainSubstring("runAsUser: 65532"))
+		helm(ctx, append(upgrade, "--reset-then-reuse-values")...)
+		Eventually(func() string {
+			return kubectl(ctx, "get", "pods", "--namespace", home, "--output", "jsonpath={.items[*].spec.containers[*]}")
+		}).WithContext(ctx).Should(And(ContainSubstring("--workers=7"), Not(ContainSubstring(formerImage))))
+
+		barrier(ctx, quiet)
+		restarted(ctx, 0, fresh, stale)
+		change(ctx, everything(waiting), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = windows() })
+		reached(ctx, v1alpha1.PhaseSucceeded, stale)
+		restarted(ctx, 1, stale)
+		Eventually(func(g Gomega) {
+			out, _, err := kick(ctx, "doctor", "-n", quiet)
+			g.Expect(err).NotTo(HaveOccurred(), out)
+		}).WithContext(ctx).Should(Succeed())
+	}, NodeTimeout(patience*10))
+})
