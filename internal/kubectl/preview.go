@@ -116,9 +116,7 @@ func previewOf(ctx context.Context, cluster *connection.Cluster, p v1alpha1.Poli
 	if namespaces, whole.Replaces, err = reachOf(ctx, scopes, p); err != nil {
 		return nil, err
 	}
-	if unseen := inspect.UnseenPolicies(scopes); unseen != "" {
-		whole.Unseen = []string{unseen}
-	}
+	whole.Unseen = inspect.UnseenPolicies(scopes)
 	forecast := &canary.Forecast{Policy: parsed}
 	for _, namespace := range namespaces {
 		report := whole

@@ -157,10 +157,10 @@ func (s *session) readablePolicies(ctx context.Context) (policies []policy.Polic
 	installed, _ := s.Manager(ctx) // The defaults stand in for a Deployment that the user may not read.
 	scopes := inspect.Scopes(s.Cluster, installed)
 	policies, err = scopes.Policies(ctx, s.Namespace)
-	if unseen = inspect.UnseenPolicies(scopes) != ""; unseen {
-		s.remark("Not seen: %s.", inspect.UnseenPolicies(scopes))
+	for _, note := range inspect.UnseenPolicies(scopes) {
+		s.remark("Not seen: %s.", note)
 	}
-	return policies, unseen, err
+	return policies, len(inspect.UnseenPolicies(scopes)) > 0, err
 }
 
 // notManaged says that no policy selects a workload.

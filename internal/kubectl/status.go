@@ -39,6 +39,7 @@ func newStatus(p *plugin) *cobra.Command {
 		Example: "  kubectl kick status -A\n  kubectl kick status -n shop -w\n  kubectl kick status deployment/web --ended",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
+			_, _, _ = s.readablePolicies(ctx) // For its remark: a request may name a policy that the user cannot look up.
 			return showStatus(ctx, s, options, arguments)
 		}),
 	}
@@ -63,7 +64,6 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 	if err != nil {
 		return err
 	}
-	_, _, _ = s.readablePolicies(ctx) // For its remark: a request may name a policy that the user cannot look up.
 	found := slices.DeleteFunc(slices.Clone(list.Items), func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
 	slices.SortFunc(found, func(a, b v1alpha1.KickRequest) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))

@@ -98,7 +98,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		return checkResult{}, err
 	}
 	gathered := input.Facts
-	if unseen := input.PoliciesUnseen; unseen != "" {
+	for _, unseen := range input.PoliciesUnseen {
 		if !gathered.Scope.Managed() {
 			return checkResult{}, fmt.Errorf("cannot wait for %s: %s. Not seen: %s", shown(w.key), input.UnseenSelection(), unseen)
 		}

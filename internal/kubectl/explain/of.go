@@ -31,8 +31,8 @@ type Input struct {
 	Standings map[deps.Source]SourceState
 	// Unseen lists what the plugin could not read.
 	Unseen []string
-	// PoliciesUnseen is the entry of Unseen about policies, empty if the user may read them all.
-	PoliciesUnseen string
+	// PoliciesUnseen holds the entries of Unseen about policies, empty if the user may read them all.
+	PoliciesUnseen []string
 	// Warnings name the annotations of the workload that have no effect.
 	Warnings []string
 	// Blind is true if the change times could not be read at all, so that nothing can be decided.
@@ -91,7 +91,7 @@ func Of(in Input) Report {
 	if in.Request != nil {
 		r.Request, r.History = requestOf(in.Request), in.Request.Status.History
 	}
-	if r.PoliciesUnseen = in.PoliciesUnseen != ""; r.PoliciesUnseen && !in.Facts.Scope.Managed() {
+	if r.PoliciesUnseen = len(in.PoliciesUnseen) > 0; r.PoliciesUnseen && !in.Facts.Scope.Managed() {
 		r.Verdict, r.Decision = Verdict{Outcome: Undecided, Text: "cannot check: " + in.UnseenSelection()}, undecidable(in)
 		return r
 	}
@@ -299,7 +299,7 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 	case step.Stamp != "" && in.Guessed:
 		return Decision{Action: ActionUnknown, Message: "a restart seems due, but you may not check whether every required source exists" +
 			quoteRequest(in.Request)}
-	case step.Stamp != "" && in.PoliciesUnseen != "":
+	case step.Stamp != "" && len(in.PoliciesUnseen) > 0:
 		return Decision{Action: ActionUnknown, Message: "a restart seems due, but a policy that you may not read may block it" +
 			quoteRequest(in.Request)}
 	case step.Stamp != "":

@@ -97,9 +97,7 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 	if g.Facts.Budgets.Forbidden {
 		r.note("PodDisruptionBudgets: you may not list them")
 	}
-	if r.policies.unseen != "" {
-		r.note("%s", r.policies.unseen)
-	}
+	r.notes = append(r.notes, r.policies.unseen...)
 	err := r.askOthers(ctx, g)
 	return g.Facts, err
 }

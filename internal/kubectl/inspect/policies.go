@@ -27,7 +27,7 @@ func Scopes(c *connection.Cluster, installed *installation.Manager) *facts.Scope
 }
 
 // UnseenPolicies says why the policies that were read through the result of Scopes may be incomplete. It is empty if they are complete.
-func UnseenPolicies(scopes *facts.Scopes) string { return scopes.Cache.(*policyReader).unseen }
+func UnseenPolicies(scopes *facts.Scopes) []string { return scopes.Cache.(*policyReader).unseen }
 
 // ShownManaged reports whether KICK itself shows that it manages a workload: it has a request for it, or follows one of its sources.
 // A failed read shows nothing.
@@ -61,14 +61,14 @@ type policyReader struct {
 	// assumed is a policy to serve as if it were stored, nil for none.
 	assumed v1alpha1.Policy
 	// unseen says what was left out, empty for nothing.
-	unseen string
+	unseen []string
 }
 
 // Get implements client.Reader.
 func (r *policyReader) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 	err := r.Reader.Get(ctx, key, object, options...)
 	if _, is := object.(*corev1.Namespace); is && apierrors.IsForbidden(err) {
-		r.unseen = "the labels of the namespace, by which ClusterKickPolicies select it: you may not get the namespace"
+		r.unseen = []string{"the labels of the namespace, by which ClusterKickPolicies select it: you may not get the namespace"}
 		object.SetLabels(map[string]string{corev1.LabelMetadataName: key.Name})
 		return nil
 	}
@@ -90,7 +90,7 @@ func (r *policyReader) List(ctx context.Context, list client.ObjectList, options
 			list.Items = append(list.Items, *assumed)
 		}
 		if apierrors.IsForbidden(err) {
-			r.unseen, err = "ClusterKickPolicies: you may not list them; "+r.installed.PolicyReaderRemedy(), nil
+			r.unseen, err = []string{"ClusterKickPolicies: you may not list them; " + r.installed.PolicyReaderRemedy()}, nil
 		}
 		if meta.IsNoMatchError(err) { // The installed KICK is older than the plugin.
 			err = nil

@@ -75,7 +75,7 @@ func (s *standings) standing(
 		return explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and is optional"}
 	case metadata.Labels[policy.IgnoreLabel] == "true":
 		return explain.SourceState{Standing: explain.Ignored, Detail: "has the label " + policy.IgnoreLabel}
-	case !scope.Managed() && s.records.policies.unseen != "":
+	case !scope.Managed() && len(s.records.policies.unseen) > 0:
 		return explain.SourceState{Standing: explain.Unseen, Detail: "depends on policies that you may not read"}
 	case !scope.Managed():
 		return explain.SourceState{Standing: explain.NotCovered, Detail: "no policy selects the workload"}

@@ -64,15 +64,12 @@ func (i *inventory) check() *Report {
 
 // remarks adds what the state of KICK and the CSI driver mean for the result.
 func (i *inventory) remarks() []string {
-	notes := i.notes
+	notes := slices.Concat(i.notes, i.policiesUnseen)
 	switch {
 	case i.kick != nil && !i.kick.Runs():
 		notes = append(notes, "KICK is not running, so it records and restarts nothing: see kubectl kick doctor")
 	case i.kickAbsent() && len(i.policies) > 0:
 		notes = append(notes, "No KICK is in namespace "+i.KickNamespace+": if it is elsewhere, add --kick-namespace")
-	}
-	if i.policiesUnseen != "" {
-		notes = append(notes, i.policiesUnseen)
 	}
 	if i.csiPods > 0 {
 		notes = append(notes, "The CSI volumes of "+words.Count(i.csiPods, "Pod", "Pods")+" are not checked: explain their workloads")

@@ -50,7 +50,7 @@ type inventory struct {
 	namespaceLabels map[string]labels.Set
 	requests        map[types.UID]*v1alpha1.KickRequest
 	// policiesUnseen says why the policies may be incomplete, empty if they are complete.
-	policiesUnseen string
+	policiesUnseen []string
 	// answers holds what KICK's webhook has said of a source. Read is empty if it was asked in vain.
 	answers map[source.Key]facts.Reading
 	// sources holds the metadata by kind and namespace. It lacks the kinds that the user may not list.
@@ -88,7 +88,7 @@ func read(ctx context.Context, cluster *connection.Cluster, query Query) (_ *inv
 		{i.readWorkloads, "Workloads: you may not list Deployments, StatefulSets and DaemonSets", &i.unseen},
 		{i.readReplicaSets, "The owners of Pods: you may not list ReplicaSets", &i.unseen},
 		{i.readLedger, "Exact times are in KICK's ledger: you may not list kickledgers in namespace " + cluster.KickNamespace, &i.notes},
-		{i.readPolicies, "KICK may manage more workloads than shown: you may not read its policies, or the labels of namespaces", &i.notes},
+		{i.readPolicies, "KICK may manage more workloads than shown: you may not read its policies or namespace labels", &i.policiesUnseen},
 		{i.readRequests, "The state of KICK's restarts is unknown: you may not list kickrequests", &i.notes},
 	}
 	for _, kind := range source.Kinds() {

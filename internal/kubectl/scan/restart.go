@@ -54,8 +54,12 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 		return Restart{Summary: "a restart would start a release of " + o.runsAs, Remedy: "delete the Pods of " + o.String()}
 	case o.workload.Rollout().OnDelete:
 		return Restart{Summary: "its update strategy is OnDelete", Remedy: "delete the Pods of " + o.String()}
-	case u.review == nil && i.policiesUnseen != "" && !i.kickAbsent():
-		return Restart{Unknown: true, Summary: "KICK may restart it, by a policy that you may not read", Remedy: "kubectl kick status " + target}
+	case u.review == nil && len(i.policiesUnseen) > 0 && !i.kickAbsent():
+		summary := "KICK may restart it, by a policy that you may not read"
+		if o.request != nil {
+			summary += " (its KickRequest shows " + cmp.Or(o.request.Status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"
+		}
+		return Restart{Unknown: true, Summary: summary, Remedy: "kubectl kick status " + target}
 	case !o.scope.Managed() || i.kickAbsent():
 		command := workload.RestartCommand(o.workload.Key.Kind)
 		if !workload.BuiltIn(o.workload.Key.Kind) {
