@@ -211,7 +211,8 @@ const (
 	ReasonAwaitingManualReplacement = "AwaitingManualReplacement"
 	// ReasonRestartDenied (Executing): the API server refuses the stamp, because KICK lacks a right or an admission policy objects.
 	// Ends: When the API server accepts the stamp. KICK keeps trying.
-	// Do: Grant the right, or exempt KICK from the policy that the message names.
+	// Do: Grant the permission, or exempt KICK from the policy that the message names. If that is KICK's own policy, see
+	// [A refused restart](security.md#a-refused-restart).
 	ReasonRestartDenied = "RestartDenied"
 
 	// ReasonSucceeded (Succeeded): KICK's restart is complete. The message names any Pods that KICK cannot vouch for.

@@ -52,6 +52,12 @@ serviceAccount:
   # Annotations of the service account.
   annotations: {}
 
+# ValidatingAdmissionPolicies let KICK's service account write only what KICK needs: restart times and KICK's
+# annotations on workloads, the caBundle of its webhooks, and its two Secrets. Deny refuses other writes. Warn
+# allows and audits them; choose it if a mutating webhook edits workloads during a restart. None installs no
+# policies. Empty means Deny, or None with watchNamespaces, because the policies are cluster-wide.
+admissionPolicy: ""
+
 # Roles for the people who work with KICK.
 userRoles:
   # Whether to create the ClusterRoles <prefix>-view, <prefix>-edit, <prefix>-restart and <prefix>-override. The

@@ -992,3 +992,199 @@ webhooks:
       - "kube-flannel"
       - "ovn-kubernetes"
       - "openshift-ovn-kubernetes"
+
+---
+# Source: kick/templates/admissionpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kick-workloads
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - name: by-kick
+    expression: request.userInfo.username == "system:serviceaccount:kick-system:kick"
+  matchConstraints:
+    matchPolicy: Equivalent
+    objectSelector: {}
+    namespaceSelector: {}
+    resourceRules:
+    - {apiGroups: [apps], apiVersions: ["*"], operations: [UPDATE], resources: [daemonsets, deployments, statefulsets], scope: "*"}
+    - {apiGroups: [argoproj.io], apiVersions: ["*"], operations: [UPDATE], resources: [rollouts], scope: "*"}
+  variables:
+  # The API server itself raises a DaemonSet's template generation, and ignores a value that a client writes.
+  - name: writableAnnotations
+    expression: '["kick.dev/displaced-stamps", "kick.dev/redirected-restart", "deprecated.daemonset.template.generation"]'
+  - name: changedAroundSpec
+    expression: |-
+      (object.filter(key, !(key in ["metadata", "spec"]) && object[?key] != oldObject[?key]) +
+      oldObject.filter(key, !(key in ["metadata", "spec"]) && !(key in object))).map(key, "" + string(key)) +
+      (object.?metadata.orValue({}).filter(key, !(key in ["annotations", "generation", "managedFields", "resourceVersion"]) && object.?metadata.orValue({})[?key] != oldObject.?metadata.orValue({})[?key]) +
+      oldObject.?metadata.orValue({}).filter(key, !(key in ["annotations", "generation", "managedFields", "resourceVersion"]) && !(key in object.?metadata.orValue({})))).map(key, "metadata." + string(key)) +
+      (object.?metadata.?annotations.orValue({}).filter(key, !(key in variables.writableAnnotations) && object.?metadata.?annotations.orValue({})[?key] != oldObject.?metadata.?annotations.orValue({})[?key]) +
+      oldObject.?metadata.?annotations.orValue({}).filter(key, !(key in variables.writableAnnotations) && !(key in object.?metadata.?annotations.orValue({})))).map(key, "metadata.annotations." + string(key))
+  - name: changedBesideRestartAt
+    expression: |-
+      (object.?spec.orValue({}).filter(key, !(key in ["restartAt"]) && object.?spec.orValue({})[?key] != oldObject.?spec.orValue({})[?key]) +
+      oldObject.?spec.orValue({}).filter(key, !(key in ["restartAt"]) && !(key in object.?spec.orValue({})))).map(key, "spec." + string(key))
+  - name: changedBesideRestartedAt
+    expression: |-
+      (object.?spec.orValue({}).filter(key, !(key in ["template"]) && object.?spec.orValue({})[?key] != oldObject.?spec.orValue({})[?key]) +
+      oldObject.?spec.orValue({}).filter(key, !(key in ["template"]) && !(key in object.?spec.orValue({})))).map(key, "spec." + string(key)) +
+      (object.?spec.?template.orValue({}).filter(key, !(key in ["metadata", "spec"]) && object.?spec.?template.orValue({})[?key] != oldObject.?spec.?template.orValue({})[?key]) +
+      oldObject.?spec.?template.orValue({}).filter(key, !(key in ["metadata", "spec"]) && !(key in object.?spec.?template.orValue({})))).map(key, "spec.template." + string(key)) +
+      (object.?spec.?template.?spec.orValue({}).filter(key, !(key in []) && object.?spec.?template.?spec.orValue({})[?key] != oldObject.?spec.?template.?spec.orValue({})[?key]) +
+      oldObject.?spec.?template.?spec.orValue({}).filter(key, !(key in []) && !(key in object.?spec.?template.?spec.orValue({})))).map(key, "spec.template.spec." + string(key)) +
+      (object.?spec.?template.?metadata.orValue({}).filter(key, !(key in ["annotations"]) && object.?spec.?template.?metadata.orValue({})[?key] != oldObject.?spec.?template.?metadata.orValue({})[?key]) +
+      oldObject.?spec.?template.?metadata.orValue({}).filter(key, !(key in ["annotations"]) && !(key in object.?spec.?template.?metadata.orValue({})))).map(key, "spec.template.metadata." + string(key)) +
+      (object.?spec.?template.?metadata.?annotations.orValue({}).filter(key, !(key in ["kubectl.kubernetes.io/restartedAt"]) && object.?spec.?template.?metadata.?annotations.orValue({})[?key] != oldObject.?spec.?template.?metadata.?annotations.orValue({})[?key]) +
+      oldObject.?spec.?template.?metadata.?annotations.orValue({}).filter(key, !(key in ["kubectl.kubernetes.io/restartedAt"]) && !(key in object.?spec.?template.?metadata.?annotations.orValue({})))).map(key, "spec.template.metadata.annotations." + string(key))
+  - name: changed
+    expression: |-
+      variables.changedAroundSpec +
+      (request.resource.resource == "rollouts" ? variables.changedBesideRestartAt : variables.changedBesideRestartedAt)
+  validations:
+  - expression: size(variables.changed) == 0
+    reason: Forbidden
+    message: KICK's service account may only restart workloads, but this write changes another field. If a mutating webhook makes that change, set the chart value admissionPolicy=Warn.
+    # Maps have no order. min() names the same field on every try.
+    messageExpression: >-
+      "KICK's service account may only restart workloads, but this write changes " + variables.changed.min() + ". If a mutating webhook makes that change, set the chart value admissionPolicy=Warn."
+
+---
+# Source: kick/templates/admissionpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kick-secrets
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - name: by-kick
+    expression: request.userInfo.username == "system:serviceaccount:kick-system:kick"
+  matchConstraints:
+    matchPolicy: Equivalent
+    objectSelector: {}
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: "kick-system"
+    resourceRules:
+    - {apiGroups: [""], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [secrets], scope: "*"}
+  validations:
+  # Kubernetes would fill a Secret of another type with the token of any service account in the namespace.
+  - expression: |-
+      object.metadata.name in ["kick-fingerprint-key", "kick-webhook-tls"] &&
+      object.type in ["Opaque", "kubernetes.io/tls"]
+    reason: Forbidden
+    message: KICK's service account may only write the Secrets with its fingerprint key and its webhook certificate.
+
+---
+# Source: kick/templates/admissionpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kick-webhooks
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - name: by-kick
+    expression: request.userInfo.username == "system:serviceaccount:kick-system:kick"
+  matchConstraints:
+    matchPolicy: Equivalent
+    objectSelector: {}
+    namespaceSelector: {}
+    resourceRules:
+    - apiGroups: [admissionregistration.k8s.io]
+      apiVersions: ["*"]
+      operations: [UPDATE]
+      resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
+      resourceNames: ["kick"]
+      scope: "*"
+  variables:
+  - name: webhooks
+    expression: object.?webhooks.orValue([])
+  - name: oldWebhooks
+    expression: oldObject.?webhooks.orValue([])
+  validations:
+  - expression: |-
+      size(
+        (object.filter(key, !(key in ["metadata", "webhooks"]) && object[?key] != oldObject[?key]) +
+        oldObject.filter(key, !(key in ["metadata", "webhooks"]) && !(key in object))).map(key, "" + string(key)) +
+        (object.?metadata.orValue({}).filter(key, !(key in ["generation", "managedFields", "resourceVersion"]) && object.?metadata.orValue({})[?key] != oldObject.?metadata.orValue({})[?key]) +
+        oldObject.?metadata.orValue({}).filter(key, !(key in ["generation", "managedFields", "resourceVersion"]) && !(key in object.?metadata.orValue({})))).map(key, "metadata." + string(key))
+      ) == 0 &&
+      variables.webhooks.map(hook, hook.name) == variables.oldWebhooks.map(hook, hook.name) &&
+      variables.webhooks.all(hook, variables.oldWebhooks.exists(old, old.name == hook.name && size(
+        (hook.filter(key, !(key in ["clientConfig"]) && hook[?key] != old[?key]) +
+        old.filter(key, !(key in ["clientConfig"]) && !(key in hook))) +
+        (hook.clientConfig.filter(key, !(key in ["caBundle"]) && hook.clientConfig[?key] != old.clientConfig[?key]) +
+        old.clientConfig.filter(key, !(key in ["caBundle"]) && !(key in hook.clientConfig)))
+      ) == 0))
+    reason: Forbidden
+    message: KICK's service account may only change the caBundle of its webhooks.
+
+---
+# Source: kick/templates/admissionpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: kick-workloads
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+spec:
+  policyName: kick-workloads
+  validationActions: [Deny, Audit]
+
+---
+# Source: kick/templates/admissionpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: kick-secrets
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+spec:
+  policyName: kick-secrets
+  validationActions: [Deny, Audit]
+
+---
+# Source: kick/templates/admissionpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: kick-webhooks
+  labels:
+    app.kubernetes.io/instance: kick
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: kick
+    app.kubernetes.io/version: v0.1.0
+    helm.sh/chart: kick-0.1.0
+spec:
+  policyName: kick-webhooks
+  validationActions: [Deny, Audit]

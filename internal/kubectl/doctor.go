@@ -26,6 +26,7 @@ func newDoctor(p *plugin) *cobra.Command {
 				return fmt.Errorf("connect to the API server: %w", err)
 			}
 			in := doctor.Input{Client: s.Client, Discovery: kinds, Namespace: s.KickNamespace, Version: p.version, Now: s.Now}
+			in.Impersonate = s.Impersonate
 			findings := doctor.Examine(ctx, in)
 			err = write(p.Out, as, findings, func(out io.Writer) error { return doctor.WriteText(out, findings) })
 			if err == nil && doctor.HasProblem(findings) {

@@ -28,6 +28,7 @@ var effects = map[string]struct{ values, upon string }{
 	"imagePullSecrets":                       {values: `imagePullSecrets: [{name: pull}]`},
 	"serviceAccount.name":                    {values: `serviceAccount: {name: other}`},
 	"serviceAccount.annotations":             {values: `serviceAccount: {annotations: {a: b}}`},
+	"admissionPolicy":                        {values: `admissionPolicy: Warn`},
 	"userRoles.clusterPolicyReaders":         {values: `userRoles: {clusterPolicyReaders: [staff]}`},
 	"userRoles.create":                       {values: `userRoles: {create: false}`},
 	"crds.enabled":                           {values: `crds: {enabled: false}`},

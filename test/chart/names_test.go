@@ -209,7 +209,8 @@ func nameFaults(o any, name string) []string {
 func clusterScoped(o any) bool {
 	switch o.(type) {
 	case *rbacv1.ClusterRole, *rbacv1.ClusterRoleBinding, *admissionv1.MutatingWebhookConfiguration,
-		*admissionv1.ValidatingWebhookConfiguration, *apiextensionsv1.CustomResourceDefinition:
+		*admissionv1.ValidatingWebhookConfiguration, *apiextensionsv1.CustomResourceDefinition,
+		*admissionv1.ValidatingAdmissionPolicy, *admissionv1.ValidatingAdmissionPolicyBinding:
 		return true
 	}
 	return false

@@ -152,8 +152,26 @@ func install(ctx context.Context) error {
 	if err := bed.InstallCRDs(ctx, "../../config/crd/bases"); err != nil {
 		return fmt.Errorf("install: %w", err)
 	}
+	if err := installAdmissionPolicies(ctx); err != nil {
+		return fmt.Errorf("install: %w", err)
+	}
 	var err error
 	token, err = tokenOf(ctx, account)
+	return err
+}
+
+// installAdmissionPolicies restricts the manager's account as the chart does.
+func installAdmissionPolicies(ctx context.Context) error {
+	rendered, err := bed.Helm(ctx, "template", "kick", "../../charts/kick", "--namespace", ownNamespace,
+		"--show-only", "templates/admissionpolicy.yaml")
+	if err != nil {
+		return err
+	}
+	file := filepath.Join(bed.Dir(), "admissionpolicy.yaml")
+	if err := os.WriteFile(file, []byte(rendered), 0o600); err != nil {
+		return err
+	}
+	_, err = bed.Kubectl(ctx, "apply", "-f", file)
 	return err
 }
 

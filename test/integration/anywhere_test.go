@@ -105,7 +105,8 @@ func withoutCertManager() {
 		shows(ctx, "wait", "deployment/web", "-n", namespace)
 		restarted(ctx, 1, w)
 		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace)).NotTo(ContainSubstring(kickNamespace))
-		Expect(shows(ctx, "doctor")).To(ContainSubstring("renews its certificate itself, in the Secret " + home))
+		Expect(shows(ctx, "doctor")).To(And(ContainSubstring("renews its certificate itself, in the Secret "+home),
+			ContainSubstring("or rewrite its webhooks (refused in a dry run)")))
 
 		kubectl(ctx, "delete", "clusterrolebinding", "kick-certificate")
 		Eventually(func() string {

@@ -108,6 +108,7 @@ var _ = Describe("An installation", startsFirst, Ordered, ContinueOnFailure, fun
 		uninstall(ctx, home)
 		Eventually(func() string { // Pods and ReplicaSets go a moment after the processes.
 			return kubectl(ctx, "get", "all,validatingwebhookconfigurations,mutatingwebhookconfigurations,clusterroles,clusterrolebindings,"+
+				"validatingadmissionpolicies,validatingadmissionpolicybindings,"+
 				"roles,rolebindings,serviceaccounts,poddisruptionbudgets,issuers.cert-manager.io,certificates.cert-manager.io",
 				"--all-namespaces", "--selector", "app.kubernetes.io/instance="+release, "--output", "name")
 		}).WithContext(ctx).Should(BeEmpty())

@@ -69,6 +69,13 @@ func Open(flags *genericclioptions.ConfigFlags, version string) (*Cluster, error
 	return c, nil
 }
 
+// Impersonate returns a client that acts as another user.
+func (c *Cluster) Impersonate(user string) (client.Client, error) {
+	config := rest.CopyConfig(c.Config)
+	config.Impersonate = rest.ImpersonationConfig{UserName: user}
+	return client.New(config, client.Options{Scheme: c.Client.Scheme(), Mapper: c.Client.RESTMapper()})
+}
+
 // Now is the current time on the API server's clock.
 func (c *Cluster) Now() time.Time { return c.Clock.Now() }
 

@@ -46,6 +46,8 @@ type Input struct {
 	// Client needs the types of Kubernetes, KICK and cert-manager in its scheme.
 	Client    client.Client
 	Discovery discovery.DiscoveryInterface
+	// Impersonate returns a client that acts as another user.
+	Impersonate func(user string) (client.Client, error)
 	// Namespace that KICK is installed in.
 	Namespace string
 	// Version of the plugin.
@@ -76,6 +78,7 @@ func Examine(ctx context.Context, in Input) []Finding {
 		{"Manager", checkManager},
 		{"Leader", checkLeader},
 		{"Rights", checkRights},
+		{"Account", checkAccount},
 		{"Webhooks", checkWebhooks},
 		{"Certificate", checkCertificate},
 		{"Ledger", checkLedger},

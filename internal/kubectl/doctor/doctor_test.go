@@ -55,6 +55,9 @@ type fakeCluster struct {
 	hidden map[string]bool
 	// answer of the API server to the probe.
 	answer error
+	// accountAnswer is the answer to the dry runs as KICK's account, which the user may impersonate unless noImpersonation is set.
+	accountAnswer   error
+	noImpersonation bool
 	// crd is changed before it is returned.
 	crd           func(*unstructured.Unstructured)
 	noCertManager bool
@@ -121,6 +124,8 @@ func healthy(t *testing.T) *fakeCluster {
 		}}},
 		denied: map[string]bool{}, hidden: map[string]bool{},
 		answer: errors.New(`admission webhook "kickpolicy.kick.dev" denied the request: KickPolicy.kick.dev "" is invalid`),
+
+		accountAnswer: errors.New("ValidatingAdmissionPolicy 'kick-workloads' denied request: KICK's service account may only restart workloads"),
 	}
 }
 
@@ -151,7 +156,10 @@ func (h *fakeCluster) input(t *testing.T) doctor.Input {
 	})
 	discovery := &fakediscovery.FakeDiscovery{Fake: &clienttesting.Fake{Resources: h.resources},
 		FakedServerVersion: &version.Info{GitVersion: h.version}}
-	return doctor.Input{Client: c, Discovery: discovery, Namespace: home, Version: "v1.2.3", Now: func() time.Time { return noon }}
+	return doctor.Input{
+		Client: c, Discovery: discovery, Namespace: home, Version: "v1.2.3", Now: func() time.Time { return noon },
+		Impersonate: func(string) (client.Client, error) { return h.asAccount(t, c), nil },
+	}
 }
 
 func (h *fakeCluster) create(_ context.Context, _ client.WithWatch, object client.Object, _ ...client.CreateOption) error {
@@ -159,6 +167,9 @@ func (h *fakeCluster) create(_ context.Context, _ client.WithWatch, object clien
 	case *authorizationv1.SubjectAccessReview:
 		a := o.Spec.ResourceAttributes
 		o.Status.Allowed = !h.denied[a.Verb+" "+a.Resource]
+		return nil
+	case *authorizationv1.SelfSubjectAccessReview:
+		o.Status.Allowed = !h.noImpersonation
 		return nil
 	default:
 		return h.answer

@@ -1,0 +1,93 @@
+package doctor
+
+import (
+	"context"
+	"strings"
+
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// checkAccount makes dry runs as KICK's service account: writes that the chart's ValidatingAdmissionPolicies must refuse.
+func checkAccount(ctx context.Context, e *examination) {
+	account := e.asAccount(ctx)
+	if account == nil {
+		return
+	}
+	manager := e.manager.Deployment
+	const otherAccount = `{"spec":{"template":{"spec":{"serviceAccountName":"kick-doctor"}}}}`
+	type dryRun struct {
+		action string
+		answer error
+	}
+	dryRuns := []dryRun{
+		{"change a workload's Pod spec", account.Patch(ctx, manager.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(otherAccount)))},
+		{"create arbitrary Secrets", account.Create(ctx, &corev1.Secret{
+			ObjectMeta: metav1.ObjectMeta{Namespace: e.Namespace, GenerateName: "kick-doctor-"},
+		})},
+	}
+	if e.manager.Argument(selfSignedFlag) != "" { // Otherwise RBAC does not let the account write the registration.
+		dryRuns = append(dryRuns, dryRun{"rewrite its webhooks", removeWebhooks(ctx, account, manager.Name)})
+	}
+	var refused, allowed []string
+	for _, run := range dryRuns {
+		switch {
+		case run.answer == nil:
+			allowed = append(allowed, run.action)
+		case strings.Contains(run.answer.Error(), "denied request: KICK's service account may only"):
+			refused = append(refused, run.action)
+		default:
+			e.found(Unseen, "", "whether KICK's service account can %s: the dry run failed for another reason: %v", run.action, run.answer)
+		}
+	}
+	if len(refused) > 0 {
+		e.ok("KICK's service account cannot %s (refused in a dry run)", strings.Join(refused, ", or "))
+	}
+	if len(allowed) > 0 {
+		cause := "its ValidatingAdmissionPolicy is missing or only warns"
+		if e.manager.Watched() != nil {
+			cause += "; with watchNamespaces the chart leaves it out by default"
+		}
+		e.found(Warning, "as a cluster administrator, upgrade with the chart value admissionPolicy=Deny",
+			"KICK's service account can %s: %s", strings.Join(allowed, ", and "), cause)
+	}
+}
+
+// asAccount returns a client that makes dry runs as KICK's service account. It returns nil after recording why there is none.
+func (e *examination) asAccount(ctx context.Context) client.Client {
+	const subject = "whether an admission policy restricts KICK's service account"
+	if e.manager == nil {
+		e.found(Unseen, "", "%s: KICK's Deployment is needed to check that", subject)
+		return nil
+	}
+	// The new client replaces the user of --as, so that user's permission has to be checked first.
+	review := &authorizationv1.SelfSubjectAccessReview{}
+	review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{
+		Verb: "impersonate", Resource: "serviceaccounts", Namespace: e.Namespace, Name: e.manager.Deployment.Spec.Template.Spec.ServiceAccountName,
+	}
+	if e.failed(e.Client.Create(ctx, review), subject) {
+		return nil
+	}
+	if !review.Status.Allowed {
+		e.found(Unseen, "run the doctor as an administrator to have this checked", "%s: you may not impersonate %s", subject, e.account())
+		return nil
+	}
+	account, err := e.Impersonate(e.account())
+	if e.failed(err, subject) {
+		return nil
+	}
+	return client.NewDryRunClient(account)
+}
+
+func removeWebhooks(ctx context.Context, c client.Client, name string) error {
+	registration := &admissionregistrationv1.ValidatingWebhookConfiguration{}
+	if err := c.Get(ctx, client.ObjectKey{Name: name}, registration); err != nil {
+		return err
+	}
+	registration.Webhooks = nil
+	return c.Update(ctx, registration)
+}

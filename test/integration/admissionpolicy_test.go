@@ -1,0 +1,202 @@
+//go:build cluster
+
+package integration
+
+import (
+	"context"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"net/http/httptest"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/core/displaced"
+	"github.com/kick-dev/kick/internal/core/wish"
+	"github.com/kick-dev/kick/test/internal/argo"
+)
+
+// dryRunAsKick patches as KICK's service account, with every permission, so that only an admission policy can refuse the patch.
+// A list is a JSON patch, and an object is a merge patch.
+func dryRunAsKick(ctx context.Context, target client.Object, patch string) error {
+	kind := types.MergePatchType
+	if strings.HasPrefix(patch, "[") {
+		kind = types.JSONPatchType
+	}
+	return as(kickUser).Patch(ctx, copyOf(target), client.RawPatch(kind, []byte(patch)), client.DryRunAll)
+}
+
+func refusedForChanging(field string) OmegaMatcher {
+	return MatchError(ContainSubstring("may only restart workloads, but this write changes " + field + ". "))
+}
+
+var _ = Describe("KICK's service account", func() {
+	It("can restart workloads and change no other field", onEveryVersion, func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		d, s := deployment(namespace, "web"), statefulSet(namespace, "db")
+		workloads := []client.Object{d, s, daemonSet(namespace, "agent")}
+		create(ctx, workloads...)
+		for _, w := range workloads {
+			By(string(kindOf(w)))
+			Expect(clientOf(bed.As(kickUser)).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll)).To(Succeed())
+			own := fmt.Sprintf(`{"metadata":{"annotations":{%q:"x",%q:"x"}}}`, displaced.Annotation, wish.Annotation)
+			Expect(dryRunAsKick(ctx, w, own)).To(Succeed())
+			for field, patch := range map[string]string{
+				"spec.template.spec.containers":        `[{"op":"replace","path":"/spec/template/spec/containers/0/image","value":"other"}]`,
+				"spec.template.spec.serviceAccount":    `{"spec":{"template":{"spec":{"serviceAccountName":"admin"}}}}`, // Its old name.
+				"spec.template.spec.hostPID":           `{"spec":{"template":{"spec":{"hostPID":true}}}}`,
+				"spec.template.metadata.labels":        `{"spec":{"template":{"metadata":{"labels":{"a":"b"}}}}}`,
+				"spec.template.metadata.annotations.a": `{"spec":{"template":{"metadata":{"annotations":{"a":"b"}}}}}`,
+				"spec.minReadySeconds":                 `{"spec":{"minReadySeconds":9}}`,
+				"metadata.labels":                      `{"metadata":{"labels":null}}`,
+				"metadata.finalizers":                  `{"metadata":{"finalizers":["example.com/keep"]}}`,
+				"metadata.ownerReferences":             `{"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"a","uid":"a"}]}}`,
+				"metadata.annotations.kick.dev/ignore": `{"metadata":{"annotations":{"kick.dev/ignore":"db"}}}`,
+			} {
+				Expect(dryRunAsKick(ctx, w, patch)).To(refusedForChanging(field))
+			}
+		}
+		Expect(dryRunAsKick(ctx, d, `{"spec":{"replicas":0}}`)).To(refusedForChanging("spec.replicas"))
+		Expect(dryRunAsKick(ctx, s, `{"spec":{"replicas":0}}`)).To(refusedForChanging("spec.replicas"))
+	}, NodeTimeout(patience))
+
+	It("can restart a huge workload, and remove none of its annotations", onEveryVersion, func(ctx SpecContext) {
+		w := deployment(newNamespace(ctx), "huge")
+		w.Spec.Replicas, w.Annotations = new(int32(0)), map[string]string{"long": strings.Repeat("x", 100_000)}
+		for i := range 2000 {
+			w.Annotations[fmt.Sprint("example.com/key-", i)] = "value"
+		}
+		w.Spec.Template.Annotations = w.Annotations
+		for i := range 100 {
+			container := corev1.Container{Name: fmt.Sprint("c", i), Image: "app"}
+			for j := range 20 {
+				container.Env = append(container.Env, corev1.EnvVar{Name: fmt.Sprint("E", j)})
+			}
+			w.Spec.Template.Spec.Containers = append(w.Spec.Template.Spec.Containers, container)
+		}
+		w.Spec.Paused = true // Its controller then makes no ReplicaSet of that size.
+		create(ctx, w)
+		Expect(as(kickUser).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll)).To(Succeed())
+		Expect(dryRunAsKick(ctx, w, `{"spec":{"template":{"metadata":{"annotations":{"long":null}}}}}`)).
+			To(refusedForChanging("spec.template.metadata.annotations.long"))
+		Expect(k8s.Delete(ctx, w)).To(Succeed())
+	}, NodeTimeout(patience))
+
+	It("can change only restartAt of a Rollout", onEveryVersion, func(ctx SpecContext) {
+		installGitOps(ctx, "rollouts")
+		DeferCleanup(func(ctx SpecContext) { removeGitOps(ctx, "rollouts") }, NodeTimeout(patience))
+		namespace := newNamespace(ctx)
+		for _, r := range []*argo.Rollout{argo.Like(deployment(namespace, "own"), 2), argo.Referring(deployment(namespace, "referring"), 2)} {
+			create(ctx, r)
+			Expect(as(kickUser).Patch(ctx, r, merging(`{"spec":{"restartAt":"2026-01-01T00:00:00Z"}}`))).To(Succeed())
+			Expect(dryRunAsKick(ctx, r, `{"spec":{"restartAt":null}}`)).To(Succeed())
+			for field, patch := range map[string]string{
+				"spec.replicas":    `{"spec":{"replicas":0}}`,
+				"spec.strategy":    `{"spec":{"strategy":null}}`,
+				"spec.workloadRef": `{"spec":{"workloadRef":{"name":"other"}}}`,
+				"spec.template":    `{"spec":{"template":{"metadata":{"annotations":{"` + v1alpha1.RestartedAtAnnotation + `":"now"}}}}}`,
+				"unknown":          `{"unknown":1}`,
+			} {
+				Expect(dryRunAsKick(ctx, r, patch)).To(refusedForChanging(field))
+			}
+		}
+	}, NodeTimeout(patience))
+
+	It("can change only the caBundle of its webhooks", onEveryVersion, func(ctx SpecContext) {
+		for _, registration := range []client.Object{
+			&admissionv1.MutatingWebhookConfiguration{ObjectMeta: metadata("", release)},
+			&admissionv1.ValidatingWebhookConfiguration{ObjectMeta: metadata("", release)},
+		} {
+			Expect(dryRunAsKick(ctx, registration, `[{"op":"add","path":"/webhooks/1/clientConfig/caBundle","value":"eA=="}]`)).To(Succeed())
+			for _, patch := range []string{
+				`[{"op":"replace","path":"/webhooks/0/rules/0/resources","value":["secrets"]}]`,
+				`[{"op":"replace","path":"/webhooks/1/clientConfig/service/name","value":"other"}]`,
+				`[{"op":"remove","path":"/webhooks/1/matchConditions"}]`,
+				`[{"op":"remove","path":"/webhooks/1"}]`,
+				`[{"op":"move","from":"/webhooks/1","path":"/webhooks/0"}]`,
+				`[{"op":"copy","from":"/webhooks/0","path":"/webhooks/0"},{"op":"replace","path":"/webhooks/0/name","value":"more.kick.dev"}]`,
+				`{"webhooks":null}`,
+				`{"metadata":{"annotations":{"a":"b"}}}`,
+			} {
+				Expect(dryRunAsKick(ctx, registration, patch)).To(MatchError(ContainSubstring("may only change the caBundle")), patch)
+			}
+		}
+	}, NodeTimeout(patience))
+
+	It("can create only its own Secrets", onEveryVersion, func(ctx SpecContext) {
+		account, certificate := client.NewDryRunClient(clientOf(bed.As(kickUser))), secret(kickNamespace, "kick-webhook-tls", "1")
+		Expect(account.Create(ctx, certificate.DeepCopy())).To(Succeed())
+		token := secret(kickNamespace, ledger.KeySecret, "1")
+		token.Type, token.Annotations = corev1.SecretTypeServiceAccountToken, map[string]string{corev1.ServiceAccountNameKey: "default"}
+		for _, other := range []*corev1.Secret{token, secret(kickNamespace, "other", "1")} {
+			Expect(account.Create(ctx, other)).To(MatchError(ContainSubstring("may only write the Secrets")))
+		}
+	}, NodeTimeout(patience))
+
+	It("is checked by the doctor, if the user may impersonate it", func(ctx SpecContext) {
+		out, _, _ := kick(ctx, "doctor")
+		Expect(out).To(MatchRegexp(`ok +Account +KICK's service account cannot change a workload's Pod spec, or create arbitrary Secrets`))
+		out, _, _ = kick(ctx, append(member(ctx, kickNamespace, "vera", "view"), "doctor")...)
+		Expect(out).To(MatchRegexp(`not seen +Account .* you may not impersonate ` + kickUser))
+	}, NodeTimeout(patience))
+
+	It("cannot restart a workload that an injector edits, and the request names the value that allows it", func(ctx SpecContext) {
+		namespace, source, w := adoptedWeb(ctx)
+		injectOnUpdate(ctx, namespace)
+		restart := func() error { return as(kickUser).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll) }
+		Eventually(restart).WithContext(ctx).Should(refusedForChanging("spec.template.metadata.labels"))
+		rewrite(ctx, source, "2")
+		Eventually(func(g Gomega) {
+			found, err := requestOf(ctx, w)
+			g.Expect(err).NotTo(HaveOccurred())
+			g.Expect(found.Status.Conditions).To(ContainElement(And(HaveField("Reason", v1alpha1.ReasonRestartDenied),
+				HaveField("Message", And(ContainSubstring("changes spec.template.metadata.labels"), ContainSubstring("admissionPolicy=Warn"))))))
+		}).WithContext(ctx).Should(Succeed())
+
+		configureKick(ctx, "admissionPolicy=Warn")
+		DeferCleanup(func(ctx SpecContext) {
+			configureKick(ctx, "admissionPolicy=")
+			manager := deployment(kickNamespace, release)
+			Eventually(func() error { return dryRunAsKick(ctx, manager, `{"spec":{"replicas":0}}`) }).WithContext(ctx).
+				Should(refusedForChanging("spec.replicas"))
+		}, NodeTimeout(patience))
+		Eventually(restart).WithContext(ctx).Should(Succeed())
+		out, _, _ := kick(ctx, "doctor")
+		Expect(out).To(MatchRegexp(`WARNING +Account +KICK's service account can change a workload's Pod spec`))
+		Expect(k8s.Delete(ctx, w)).To(Succeed()) // Otherwise its request stays stalled until KICK's next try.
+	}, NodeTimeout(patience*2))
+})
+
+// injectOnUpdate registers a mutating webhook that adds a Pod label at every update of a Deployment in a namespace.
+func injectOnUpdate(ctx context.Context, namespace string) {
+	GinkgoHelper()
+	response := admission.Allowed("")
+	const patch = `[{"op":"add","path":"/spec/template/metadata/labels/injected","value":"true"}]`
+	Expect(json.Unmarshal([]byte(patch), &response.Patches)).To(Succeed())
+	inject := func(context.Context, admission.Request) admission.Response { return response }
+	server := httptest.NewTLSServer(&admission.Webhook{Handler: admission.HandlerFunc(inject)})
+	DeferCleanup(server.Close)
+	injector := &admissionv1.MutatingWebhookConfiguration{ObjectMeta: metadata("", namespace), Webhooks: []admissionv1.MutatingWebhook{{
+		Name: "injector.example.com", AdmissionReviewVersions: []string{"v1"}, SideEffects: new(admissionv1.SideEffectClassNone),
+		ClientConfig: admissionv1.WebhookClientConfig{
+			URL: &server.URL, CABundle: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}),
+		},
+		NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: namespace}},
+		Rules: []admissionv1.RuleWithOperations{{
+			Operations: []admissionv1.OperationType{admissionv1.Update},
+			Rule:       admissionv1.Rule{APIGroups: []string{"apps"}, APIVersions: []string{"v1"}, Resources: []string{"deployments"}},
+		}},
+	}}}
+	create(ctx, injector)
+	DeferCleanup(func(ctx SpecContext) { Expect(k8s.Delete(ctx, injector)).To(Succeed()) })
+}
