@@ -34,38 +34,34 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 	It("is told the role by every command, and can restart a workload that only such a policy manages", func(ctx SpecContext) {
 		namespace := staged(ctx, newNamespace(ctx), "unreadable")
 		source, web := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
-		create(ctx, source, web, deployment(namespace, "free", envFromSecret("db")))
+		create(ctx, source)
+		nextSecond() // A workload that is younger than its source gets no request.
+		create(ctx, web, deployment(namespace, "free", envFromSecret("db")))
 		rolledOut(ctx, web)
 		imposed(ctx, overAll("unreadable", func(spec *v1alpha1.ClusterKickPolicySpec) {
 			spec.Discovery = &labelled(namespace, "web").Spec.Discovery
 			frozen(spec)
 		}))
 		user := editorWithoutClusterView(ctx, namespace)
-		says := func(arguments ...string) string {
-			out, complaints, _ := kick(ctx, slices.Concat(arguments, user)...)
-			return out + complaints
-		}
-		nextSecond()
-		rewrite(ctx, source, "2")
-		blocked(ctx, v1alpha1.ReasonOutsideSchedule, web)
-
-		const managed = "the KickRequest shows that KICK manages the workload"
-		for want, commands := range map[string][][]string{
-			managed:                                  {{"explain", "deploy/web"}, {"wait", "deploy/web"}},
-			"may select the workload":                {{"explain", "deploy/free"}, {"wait", "deploy/free"}},
-			"KICK may restart it":                    {{"explain", "secret/db"}},
-			"asked for a restart":                    {{"restart", "deploy/web"}},
-			"cannot check whether KICK manages it":   {{"restart", "deploy/free"}},
-			"ClusterKickPolicies: you may not list":  {{"status"}, {"timeline"}, {"scan"}, {"doctor"}, {"preview", "-f", manifest(labelled(namespace, "none"))}},
-			`resource "clusterkickpolicies" in API `: {{"calendar", "unreadable"}},
-		} {
+		expect := func(want string, commands ...[]string) {
+			GinkgoHelper()
 			for _, command := range commands {
-				Expect(says(command...)).To(And(ContainSubstring(want), ContainSubstring("kick-cluster-view"),
+				out, complaints, _ := kick(ctx, slices.Concat(command, user)...)
+				Expect(out+complaints).To(And(ContainSubstring(want), ContainSubstring("kick-cluster-view"),
 					Not(MatchRegexp(`not managed|does not manage|no policy selects|none selects|nothing will restart`))), "%v", command)
 			}
 		}
+		expect("may select the workload", []string{"explain", "deploy/free"}, []string{"wait", "deploy/free"})
+		expect("cannot check whether KICK manages it", []string{"restart", "deploy/free"})
+		expect("asked for a restart", []string{"restart", "deploy/web"})
 
-		Expect(k8s.Delete(ctx, existingRequest(ctx, web))).To(Succeed())
-		Expect(says("restart", "deploy/web")).To(ContainSubstring("asked for a restart"))
+		nextSecond()
+		rewrite(ctx, source, "2")
+		blocked(ctx, v1alpha1.ReasonOutsideSchedule, web)
+		expect("the KickRequest shows that KICK manages the workload", []string{"explain", "deploy/web"}, []string{"wait", "deploy/web"})
+		expect("its KickRequest shows", []string{"explain", "secret/db"})
+		expect("is forbidden", []string{"calendar", "unreadable"})
+		expect("ClusterKickPolicies: you may not list", []string{"status"}, []string{"timeline"}, []string{"scan"}, []string{"doctor"},
+			[]string{"preview", "-f", manifest(labelled(namespace, "other"))})
 	}, NodeTimeout(patience*2))
 })
