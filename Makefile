@@ -1,8 +1,8 @@
 # `make help` lists the targets. They need Go, git and make. They fetch other tools on first use, in pinned versions, and
 # keep them in CACHE.
 
-SHELL := bash
-.SHELLFLAGS := -euo pipefail -c
+# macOS has make 3.81 and bash 3.2. That make ignores .SHELLFLAGS, so the options are part of SHELL.
+SHELL := bash -euo pipefail
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
 ifndef SIDE_BY_SIDE
@@ -34,7 +34,8 @@ NODE ?=
 # KUBERNETES=1.30 chooses the version of every control plane, and KUBERNETES_BIN a folder with its binaries
 # (test/testbed/README.md). The path must be absolute, because tests run in other folders.
 ifneq ($(KUBERNETES_BIN),)
-override export KUBERNETES_BIN := $(abspath $(KUBERNETES_BIN))
+override KUBERNETES_BIN := $(abspath $(KUBERNETES_BIN))
+export KUBERNETES_BIN
 endif
 
 # All clones share this folder. It lies in Go's os.UserCacheDir.
@@ -182,8 +183,9 @@ CONCURRENT := cmd|controllers|internal/cluster|internal/outbound|internal/report
 
 .PHONY: test-unit
 test-unit: ## Run the tests that need no cluster (with the race detector if there is a C compiler)
-	go test $$(go list ./... | grep -vE '/kick/($(CONCURRENT))(/|$$)')
-	$(if $(C_COMPILER),CGO_ENABLED=1 go test -race,go test) $$(go list ./... | grep -E '/kick/($(CONCURRENT))(/|$$)')
+	packages=$$(go list ./... | grep -vE '/kick/($(CONCURRENT))(/|$$)') && go test $$packages
+	packages=$$(go list ./... | grep -E '/kick/($(CONCURRENT))(/|$$)') && \
+	  $(if $(C_COMPILER),CGO_ENABLED=1 go test -race,go test) $$packages
 
 # -count=1 here and below: these tests depend on files and binaries that go test does not watch.
 .PHONY: test-chart

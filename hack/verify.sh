@@ -6,6 +6,7 @@ cd "$(dirname "$0")/.."
 # snapshot prints the id of the whole tree as it is, with untracked files, without touching the index.
 snapshot() {
   local index
+  set -e # A command substitution does not inherit it.
   index=$(mktemp)
   cp "$(git rev-parse --git-path index)" "$index" 2>/dev/null || rm -f "$index"
   GIT_INDEX_FILE=$index git add --all
@@ -24,6 +25,7 @@ if [ "$before" != "$after" ]; then
   failed=1
 fi
 
+modules=$(git ls-files --cached --others --exclude-standard -- go.mod '*/go.mod')
 while read -r file; do
   module=$(dirname "$file")
   echo "go mod tidy -diff in $module"
@@ -31,6 +33,6 @@ while read -r file; do
     echo "verify: run \`go mod tidy\` in $module" >&2
     failed=1
   fi
-done < <(git ls-files --cached --others --exclude-standard -- go.mod '*/go.mod')
+done <<<"$modules"
 
 exit "$failed"
