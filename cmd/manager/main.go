@@ -10,6 +10,7 @@ import (
 	"strings"
 	_ "time/tzdata" // A schedule's time zone must not depend on the image.
 
+	_ "k8s.io/client-go/plugin/pkg/client/auth" // The auth providers of a kubeconfig, as in kubectl.
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 
