@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
+	_ "k8s.io/client-go/plugin/pkg/client/auth" // The auth providers of a kubeconfig, as in kubectl.
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 )
@@ -24,7 +25,8 @@ type cluster struct {
 
 // presentCluster needs a context. It never falls back to localhost or to the cluster of the Pod that it runs in.
 func presentCluster() (cluster, error) {
-	config, err := clientcmd.NewDefaultClientConfigLoadingRules().Load()
+	files := clientcmd.NewDefaultClientConfigLoadingRules()
+	config, err := files.Load()
 	if err != nil {
 		return cluster{}, fmt.Errorf("read the kubeconfig: %w", err)
 	}
@@ -33,7 +35,8 @@ func presentCluster() (cluster, error) {
 		return cluster{}, errors.New("there is no present context: set KUBECONFIG, or run `kubectl config use-context NAME`. " +
 			"`make demo` needs no cluster")
 	}
-	access, err := clientcmd.NewNonInteractiveClientConfig(*config, config.CurrentContext, &clientcmd.ConfigOverrides{}, nil).ClientConfig()
+	// An auth provider writes refreshed tokens back to the files.
+	access, err := clientcmd.NewNonInteractiveClientConfig(*config, config.CurrentContext, &clientcmd.ConfigOverrides{}, files).ClientConfig()
 	if err != nil {
 		return cluster{}, fmt.Errorf("context %s of the kubeconfig: %w", config.CurrentContext, err)
 	}

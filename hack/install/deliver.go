@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
-	"slices"
 
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
@@ -54,19 +53,6 @@ func tagOf(repository, version string, images []v1.Image) (name.Tag, error) {
 	}
 	sum := sha256.Sum256(ids)
 	return name.NewTag(fmt.Sprintf("%s:%s-%x", repository, version, sum[:6]))
-}
-
-// load writes an archive of its own, because a loader takes the image's name from the archive.
-func (in installer) load(ctx context.Context, loader []string, tag name.Tag, image v1.Image) error {
-	in.say("\nLoading %s", tag)
-	archive := filepath.Join(built, "loaded.tar")
-	if err := tarball.WriteToFile(archive, tag, image); err != nil {
-		return fmt.Errorf("write %s: %w", archive, err)
-	}
-	if err := in.run(ctx, loader[0], slices.Concat(loader[1:], []string{archive})...); err != nil {
-		return fmt.Errorf("%w\nTo do without %s, %s", err, loader[0], setImage)
-	}
-	return nil
 }
 
 func push(ctx context.Context, tag name.Tag, architectures []string, images []v1.Image) error {

@@ -52,6 +52,8 @@ type installer struct {
 	out                       io.Writer
 	// pause parts two runs of the doctor.
 	pause time.Duration
+	// env is added to the environment of the programs that run.
+	env []string
 }
 
 // install decides everything before it builds, so that a user who has to set something learns it at once.
@@ -88,8 +90,7 @@ func (in installer) install(ctx context.Context) error {
 	}
 	in.say("\nInstalling the chart, and waiting for its Pods")
 	if err := in.run(ctx, helm, in.upgradeArguments(target.context, chart, way, tag)...); err != nil {
-		return fmt.Errorf("%w\nIf the Pods did not become ready, `kubectl describe pods -n %s` says why. A private registry needs "+
-			"a pull secret there, and HELM_FLAGS='--set imagePullSecrets[0].name=NAME'", err, in.namespace)
+		return fmt.Errorf("%w\nIf the Pods did not become ready, `kubectl describe pods -n %s` says why. %s", err, in.namespace, way.pullAdvice())
 	}
 	return in.examine(ctx, target)
 }
@@ -176,6 +177,7 @@ func (in installer) run(ctx context.Context, program string, arguments ...string
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	// These variables would send Helm to another cluster than the announced one.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "HELM_KUBE") })
+	cmd.Env = append(cmd.Env, in.env...)
 	cmd.Stdout, cmd.Stderr = in.out, os.Stderr
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("%s %s: %w", program, arguments[0], err)

@@ -21,6 +21,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/internal/testing/oidc"
 )
 
 // checkout is a folder with stand-ins for all programs, and a kubeconfig whose server knows only nodes.
@@ -125,6 +127,7 @@ func TestLoadersGetTheImageThatHelmAsksFor(t *testing.T) {
 			c := newCheckout(t, context, local.node)
 			c.helmFlags = []string{"--set", "replicas=3"}
 			calls, tag := c.installed()
+			calls = regexp.MustCompile(`minikube image ls .*\n`).ReplaceAllString(calls, "")
 			want := fmt.Sprintf(`make build bin/helm VERSION=v1-dirty
 go run ./hack/release -trial -version v1-dirty -platforms linux/amd64 -helm bin/helm -image kick.invalid/kick -out bin/install
 %[1]s bin/install/loaded.tar
@@ -212,6 +215,19 @@ func TestAFailedStepFailsTheInstallation(t *testing.T) {
 			wantError(t, c.install(t.Context()), advice)
 		})
 	}
+}
+
+func TestAnOIDCTokenIsRefreshedAndSaved(t *testing.T) {
+	cluster := oidc.Start(t, `{"items": [{"metadata": {"name": "a"}}]}`)
+	t.Setenv("KUBECONFIG", cluster.Kubeconfig)
+	target, err := presentCluster()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if nodes, err := target.nodes(t.Context()); err != nil || len(nodes) != 1 {
+		t.Errorf("the nodes are %v: %v", nodes, err)
+	}
+	cluster.WantSavedToken(t)
 }
 
 func TestAProblemThatPassesFailsNothing(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/go-containerregistry/pkg/name"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/hack/internal/dockerhub"
 )
 
 // supported are the architectures of Linux for which hack/release builds an image.
@@ -24,15 +26,15 @@ type route struct {
 	architectures []string
 	// unsupported are the platforms of the nodes that cannot run KICK.
 	unsupported []string
-	// loader is a command that lacks only the path of an archive. Without a loader the image is pushed.
-	loader []string
+	// loader is nil if the image is pushed.
+	loader *loader
 }
 
 func (r route) platforms() string { return "linux/" + strings.Join(r.architectures, ",linux/") }
 
 func (r route) String() string {
 	if r.loader != nil {
-		return fmt.Sprintf("for %s, loaded by %s", r.platforms(), r.loader[0])
+		return fmt.Sprintf("for %s, loaded by %s", r.platforms(), r.loader.program)
 	}
 	return fmt.Sprintf("for %s, pushed to %s", r.platforms(), r.repository)
 }
@@ -53,7 +55,7 @@ func chooseRoute(target cluster, nodes []corev1.Node, image string) (route, erro
 		return route{}, fmt.Errorf("context %s does not look like kind, k3d or minikube, so %s", target.context, setImage)
 	}
 	if len(way.architectures) > 1 {
-		return route{}, fmt.Errorf("%s loads one image, but the nodes are %s, so %s", way.loader[0], way.platforms(), setImage)
+		return route{}, fmt.Errorf("%s loads one image, but the nodes are %s, so %s", way.loader.program, way.platforms(), setImage)
 	}
 	return way, nil
 }
@@ -78,30 +80,15 @@ func architecturesOf(nodes []corev1.Node) (architectures, unsupported []string) 
 	return slices.Compact(architectures), slices.Compact(unsupported)
 }
 
-// loaderOf wants the kubeconfig and a node to agree. Anybody can choose the name of a context, and Docker Desktop has nodes of kind.
-func loaderOf(target cluster, nodes []corev1.Node) []string {
-	for _, called := range []string{target.context, target.name} {
-		kind, isKind := strings.CutPrefix(called, "kind-")
-		k3d, isK3d := strings.CutPrefix(called, "k3d-")
-		for _, node := range nodes {
-			switch id := node.Spec.ProviderID; {
-			case isKind && strings.HasPrefix(id, "kind://") && strings.Contains(id, "/"+kind+"/"):
-				return []string{"kind", "load", "image-archive", "--name", kind}
-			case isK3d && strings.HasPrefix(node.Name, called+"-"):
-				return []string{"k3d", "image", "import", "--cluster", k3d}
-			case called != "" && node.Labels["minikube.k8s.io/name"] == called:
-				return []string{"minikube", "image", "load", "--profile", called}
-			}
-		}
-	}
-	return nil
-}
-
 // checkRepository wants the registry spelt out, because a bare name would mean Docker Hub.
 func checkRepository(image string) error {
-	if _, err := name.NewRepository(image, name.StrictValidation); err != nil {
+	repository, err := name.NewRepository(image, name.StrictValidation)
+	if err != nil {
 		return fmt.Errorf("IMAGE=%q is no registry/repository in lower case and without a tag, such as registry.example.com/you/kick: %w",
 			image, err)
+	}
+	if dockerhub.Nested(repository) {
+		return fmt.Errorf("IMAGE=%q has a nested path, which Docker Hub refuses: write docker.io/USER/NAME", image)
 	}
 	return nil
 }
@@ -110,8 +97,16 @@ func (r route) checkLoader() error {
 	if r.loader == nil {
 		return nil
 	}
-	if _, err := exec.LookPath(r.loader[0]); err != nil {
-		return fmt.Errorf("%s is not on the PATH: put it there, or %s", r.loader[0], setImage)
+	if _, err := exec.LookPath(r.loader.program); err != nil {
+		return fmt.Errorf("%s is not on the PATH: put it there, or %s", r.loader.program, setImage)
 	}
 	return nil
+}
+
+// pullAdvice says what to do if a node cannot get the image.
+func (r route) pullAdvice() string {
+	if r.loader != nil {
+		return fmt.Sprintf("If they cannot pull the image, %s has not loaded it: %s", r.loader.program, setImage)
+	}
+	return "A private registry needs a pull secret there, and HELM_FLAGS='--set imagePullSecrets[0].name=NAME'"
 }

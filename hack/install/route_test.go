@@ -50,6 +50,8 @@ func TestChooseRoute(t *testing.T) {
 		"some nodes with Windows":     {nodes: nodes{armNode, node("w", "", "windows/amd64")}, image: mine, want: "for linux/arm64, pushed to " + mine, unsupported: "windows/amd64"},
 		"no node that can run KICK":   {nodes: nodes{node("z", "", "linux/s390x")}, image: mine, wantsError: "the nodes are linux/s390x"},
 		"no registry":                 {image: "you/kick", wantsError: "is no registry/repository"},
+		"Docker Hub":                  {image: "docker.io/you/kick", want: "for linux/amd64,linux/arm64, pushed to docker.io/you/kick"},
+		"a nested path on Docker Hub": {image: "docker.io/you/tools/kick", wantsError: "write docker.io/USER/NAME"},
 		"a tag":                       {image: mine + ":v1", wantsError: "without a tag"},
 		"a second value for Helm":     {image: mine + ",replicas=0", wantsError: "is no registry/repository"},
 	} {

@@ -21,6 +21,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/static"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	"sigs.k8s.io/yaml"
+
+	"github.com/kick-dev/kick/hack/internal/dockerhub"
 )
 
 // digestsFile lists what was pushed, as a reference by digest on each line. `make sign` reads it.
@@ -66,6 +68,9 @@ func (r *release) publish(ctx context.Context) error {
 	chart, err := r.chartUpload()
 	if err != nil {
 		return err
+	}
+	if chart.tag.Name() == image.tag.Name() {
+		return fmt.Errorf("the chart would replace the image %s: begin VERSION with a v, or choose another IMAGE or CHARTS", image.tag)
 	}
 	return r.push(ctx, image, chart)
 }
@@ -116,6 +121,11 @@ func tagIn(address, version string) (name.Tag, error) {
 	tag, err := name.NewTag(address+":"+version, name.StrictValidation)
 	if err != nil {
 		return tag, fmt.Errorf("%s is no full address: write REGISTRY/PATH, such as registry.example.com/team/kick: %w", address, err)
+	}
+	if dockerhub.Nested(tag.Repository) {
+		user, _, _ := strings.Cut(tag.RepositoryStr(), "/")
+		return tag, fmt.Errorf("%s is a nested path, which Docker Hub refuses: write IMAGE=docker.io/%[2]s/NAME CHARTS=docker.io/%[2]s",
+			address, user)
 	}
 	return tag, nil
 }

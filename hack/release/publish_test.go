@@ -217,3 +217,30 @@ func TestAPushThatCannotBeRightWritesNothing(t *testing.T) {
 	r.version = "v1.2.4"
 	refused(r.named, "with the same VERSION")
 }
+
+// Docker Hub answers a nested path with 401, which looks like a missing login.
+func TestOnDockerHubTheChartNeedsAPathOfItsOwn(t *testing.T) {
+	for _, hub := range []string{"docker.io", "index.docker.io", "registry-1.docker.io"} {
+		r := forked(t, hub+"/you/kick")
+		_, err := r.chartUpload()
+		wantError(t, err, "CHARTS=docker.io/you")
+		r.named.charts = hub + "/you"
+		if chart, err := r.chartUpload(); err != nil || chart.tag.RepositoryStr() != "you/kick" {
+			t.Errorf("with the advice, the chart goes to %s: %v", chart.tag, err)
+		}
+	}
+}
+
+func TestTheChartDoesNotReplaceTheImage(t *testing.T) {
+	l := newRegistry(t)
+	r := forked(t, l.host+"/you/kick")
+	withV := r.path(r.indexArchive())
+	r.version = "1.2.3"
+	write(t, r.path(r.indexArchive()), read(withV))
+	var sums string
+	for _, file := range []string{r.indexArchive(), r.chartArchive} {
+		sums += must(sumOf(r.path(file))) + "  " + file + "\n"
+	}
+	write(t, r.path(r.checksum), sums)
+	wantError(t, publishAs(t, r, addresses{image: r.named.image, charts: l.host + "/you"}), "the chart would replace the image")
+}
