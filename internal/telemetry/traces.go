@@ -25,13 +25,14 @@ import (
 )
 
 const (
-	// defaultCollectorPort is the standard port of OTLP over gRPC.
-	defaultCollectorPort = "4317"
 	// flushTimeout limits the time for sending the remaining traces at shutdown.
 	flushTimeout = 3 * time.Second
 	// faultPause is the time between two log lines about dropped traces.
 	faultPause = 10 * time.Minute
 )
+
+// defaultPorts are by scheme. Hosted collectors take TLS on 443, and 4317 is the standard port of OTLP over gRPC.
+var defaultPorts = map[string]string{"http": "4317", "https": "443"}
 
 // ParseCollector reads the URL of a collector, nil for none.
 func ParseCollector(text string) (*url.URL, error) {
@@ -52,7 +53,7 @@ func ParseCollector(text string) (*url.URL, error) {
 	case endpoint.Path != "" && endpoint.Path != "/", endpoint.RawQuery != "", endpoint.Fragment != "":
 		return nil, errors.New("it has something after the host: OTLP over gRPC has no paths")
 	}
-	port := cmp.Or(endpoint.Port(), defaultCollectorPort)
+	port := cmp.Or(endpoint.Port(), defaultPorts[endpoint.Scheme])
 	if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
 		return nil, fmt.Errorf("%s is not a port", port)
 	}
