@@ -82,6 +82,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 
 // counted counts the answers of a webhook.
 func counted(webhook string, next admission.Handler, counts *report.Admission) admission.HandlerFunc {
+	counts.Serve(webhook)
 	return func(ctx context.Context, request admission.Request) admission.Response {
 		begin := time.Now()
 		response := next.Handle(ctx, request)

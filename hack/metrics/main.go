@@ -27,7 +27,7 @@ of a Secret, a ConfigMap or a workload, and nothing is derived from the content 
 and the alerts and the dashboard of the chart: [operations.md](operations.md#metrics-alerts-dashboard).
 
 Requests are counted by every replica from its cache, work by the replica that does it: sum counters, and take the maximum
-of gauges that are the same on every replica.
+of gauges that are the same on every replica. Every series of a counter starts at 0, so increase() sees the first count.
 
 | Metric | Type | Labels | Meaning |
 |---|---|---|---|

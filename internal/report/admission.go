@@ -44,6 +44,13 @@ func NewAdmission(registry prometheus.Registerer) *Admission {
 	}
 }
 
+// Serve starts the series of a webhook at zero.
+func (a *Admission) Serve(webhook string) {
+	ofWebhook := a.answers.MustCurryWith(prometheus.Labels{"webhook": webhook})
+	startAtZero(ofWebhook, AdmissionAllowed, AdmissionWarned, AdmissionDenied, AdmissionFailed)
+	a.seconds.WithLabelValues(webhook)
+}
+
 // Answered counts one answer of a webhook and the time it took.
 func (a *Admission) Answered(webhook string, verdict AdmissionVerdict, took time.Duration) {
 	a.answers.WithLabelValues(webhook, string(verdict)).Inc()

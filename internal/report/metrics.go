@@ -34,7 +34,7 @@ type Metrics struct {
 // NewMetrics makes the metrics and registers them.
 func NewMetrics(registry prometheus.Registerer) *Metrics {
 	registered := promauto.With(registry)
-	return &Metrics{
+	m := &Metrics{
 		observations: registered.NewCounterVec(prometheus.CounterOpts{
 			Name: "kick_observations_total",
 			Help: "Sources read and compared with the ledger, by result.",
@@ -73,6 +73,22 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 			Help:    "Time from the stamp to the end of the rollout that it began.",
 			Buckets: []float64{1, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600, 6 * 3600},
 		}),
+	}
+	startAtZero(m.observations, observation.Baseline, observation.Rebased, observation.NoChange, observation.MetaOnly, observation.Relevant)
+	for _, kind := range []v1alpha1.WorkloadKind{v1alpha1.Deployment, v1alpha1.StatefulSet, v1alpha1.DaemonSet, v1alpha1.ArgoRollout} {
+		ofKind := m.restarts.MustCurryWith(prometheus.Labels{"kind": string(kind)})
+		startAtZero(ofKind, OutcomeStamped, OutcomeSucceeded, OutcomeFailed, OutcomeDenied)
+	}
+	for _, format := range []v1alpha1.NotificationFormat{v1alpha1.FormatJSON, v1alpha1.FormatCloudEvents, v1alpha1.FormatSlack} {
+		startAtZero(m.notifications.MustCurryWith(prometheus.Labels{"format": string(format)}), MessageDelivered, MessageFailed, MessageDropped)
+	}
+	return m
+}
+
+// startAtZero creates a series for each value of a counter's last label. Prometheus's increase() misses a series' first value.
+func startAtZero[Value ~string](counter *prometheus.CounterVec, values ...Value) {
+	for _, value := range values {
+		counter.WithLabelValues(string(value))
 	}
 }
 

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"maps"
 	"testing"
 	"time"
 
@@ -28,5 +29,27 @@ func TestASumOfTimesNeverFalls(t *testing.T) {
 	}
 	if seen != 2 {
 		t.Errorf("%d histograms", seen)
+	}
+}
+
+func TestEverySeriesOfACounterStartsAtZero(t *testing.T) {
+	registry := prometheus.NewPedanticRegistry()
+	NewMetrics(registry)
+	NewAdmission(registry).Serve("guard.kick.dev")
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	zeros := map[string]int{}
+	for _, family := range families {
+		for _, series := range family.GetMetric() {
+			if counter := series.GetCounter(); counter != nil && counter.GetValue() == 0 && len(series.GetLabel()) > 0 {
+				zeros[family.GetName()]++
+			}
+		}
+	}
+	want := map[string]int{"kick_restarts_total": 4 * 4, "kick_notifications_total": 3 * 3, "kick_observations_total": 5, "kick_admission_total": 4}
+	if !maps.Equal(zeros, want) {
+		t.Errorf("the series at zero are %v, want %v", zeros, want)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// ByOutcome returns the values of a counter by its label outcome.
+// ByOutcome returns the values of a counter by its label outcome, without zeros.
 func ByOutcome(t *testing.T, registry *prometheus.Registry, counter string) map[string]float64 {
 	t.Helper()
 	families, err := registry.Gather()
@@ -21,7 +21,7 @@ func ByOutcome(t *testing.T, registry *prometheus.Registry, counter string) map[
 		}
 		for _, metric := range family.GetMetric() {
 			for _, label := range metric.GetLabel() {
-				if label.GetName() == "outcome" {
+				if label.GetName() == "outcome" && metric.GetCounter().GetValue() > 0 {
 					outcomes[label.GetValue()] += metric.GetCounter().GetValue()
 				}
 			}
