@@ -201,7 +201,6 @@ type KeyRecord struct {
 // ledger is deleted, KICK records its sources again and restarts no fresh workload.
 //
 // +kubebuilder:object:root=true
-// +kubebuilder:resource:categories=kick
 // +kubebuilder:printcolumn:name="Source Namespace",type=string,JSONPath=`.sourceNamespace`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 type KickLedger struct {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	eventsv1 "k8s.io/api/events/v1"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -42,7 +42,7 @@ func newTimeline(p *plugin) *cobra.Command {
 			for i := range requests {
 				s.NameCanary(ctx, &requests[i])
 			}
-			var events eventsv1.EventList
+			var events corev1.EventList // The roles view and edit do not cover events.k8s.io.
 			if err := s.Client.List(ctx, &events, s.In(everywhere)); apierrors.IsForbidden(err) {
 				s.remark("Not seen: events, which you may not list; the timeline uses requests only.")
 			} else if err != nil {

@@ -162,6 +162,12 @@ var _ = Describe("kubectl kick restart", func() {
 			Expect(shows(ctx, append([]string{"timeline", "deployment/web", "-n", namespace, "-o", as}, editor...)...)).To(And(
 				ContainSubstring("deployment/web"), ContainSubstring("restart"), ContainSubstring("rollout")))
 		}
+		for _, user := range [][]string{editor, member(ctx, namespace, "victor", "view")} {
+			_, complaints, err = kick(ctx, append([]string{"timeline", "-n", namespace}, user...)...)
+			Expect(err).NotTo(HaveOccurred())
+			Expect(complaints).To(BeEmpty(), "these roles may list events")
+			Expect(kubectl(ctx, append([]string{"get", "kick", "-n", namespace}, user...)...)).To(ContainSubstring("deployment-web"))
+		}
 		drawn := shows(ctx, "timeline", "-n", namespace, "-o", "svg")
 		for decoder := xml.NewDecoder(strings.NewReader(drawn)); ; {
 			_, err := decoder.Token()

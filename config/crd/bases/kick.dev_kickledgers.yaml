@@ -8,8 +8,6 @@ metadata:
 spec:
   group: kick.dev
   names:
-    categories:
-    - kick
     kind: KickLedger
     listKind: KickLedgerList
     plural: kickledgers

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	eventsv1 "k8s.io/api/events/v1"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/timeline"
@@ -24,7 +24,7 @@ func restarted(name string, history ...v1alpha1.RestartRecord) v1alpha1.KickRequ
 		v1alpha1.ReasonSucceeded, "the restart is complete")
 }
 
-func whole(events []eventsv1.Event, requests ...v1alpha1.KickRequest) timeline.Timeline {
+func whole(events []corev1.Event, requests ...v1alpha1.KickRequest) timeline.Timeline {
 	return timeline.Of(requests, events, timeline.Reach(requests, at(-days)), noon)
 }
 
@@ -57,7 +57,7 @@ func nightly() timeline.Timeline {
 func TestHistoryAndEventsShowARestartOnce(t *testing.T) {
 	record := restartAt(-600)
 	record.Waited = &v1alpha1.Wait{Since: micro(-619), Reasons: []string{v1alpha1.ReasonMinInterval}}
-	events := []eventsv1.Event{
+	events := []corev1.Event{
 		event("KickRequest", "deployment-web", "request-web", "KickWaiting", "MinInterval", -619),
 		event("Deployment", "web", "web", "Kicked", "announced late, by the next leader", -570),
 		event("Deployment", "web", "web", "KickSucceeded", "the restart is complete", -540),

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	eventsv1 "k8s.io/api/events/v1"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/kubectl/timeline"
@@ -20,7 +20,7 @@ func TestEventsOfOthersEndNothing(t *testing.T) {
 	waits := requestOf("api", v1alpha1.KickRequestStatus{
 		Phase: v1alpha1.PhaseWaitingForGate, Causes: secretAt(-905), Gate: &v1alpha1.Gate{Reason: v1alpha1.ReasonOutsideSchedule},
 	}, v1alpha1.ReasonOutsideSchedule, "outside the schedule of policy nights")
-	lanes := timeline.Of([]v1alpha1.KickRequest{restarted, waits}, []eventsv1.Event{
+	lanes := timeline.Of([]v1alpha1.KickRequest{restarted, waits}, []corev1.Event{
 		event("Deployment", "web", "web", "Kicked", "restarting because of Secret db", -900),
 		event("Deployment", "web", "web", "ScalingReplicaSet", "Scaled up replica set web-2 from 0 to 1", -899),
 		event("Deployment", "web", "web", "ScalingReplicaSet", "Scaled down replica set web-1 from 3 to 2", -700),

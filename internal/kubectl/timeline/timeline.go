@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	eventsv1 "k8s.io/api/events/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -59,7 +59,7 @@ type Timeline struct {
 const near = 10 * time.Second
 
 // Of makes the timeline of requests and events since an instant.
-func Of(requests []v1alpha1.KickRequest, events []eventsv1.Event, from, now time.Time) Timeline {
+func Of(requests []v1alpha1.KickRequest, events []corev1.Event, from, now time.Time) Timeline {
 	t := Timeline{From: from, Now: now, Lanes: []Lane{}}
 	for i := range requests {
 		r := &requests[i]
@@ -88,9 +88,9 @@ func Of(requests []v1alpha1.KickRequest, events []eventsv1.Event, from, now time
 }
 
 // eventsOf finds the events that regard a request or its workload, in order.
-func eventsOf(r *v1alpha1.KickRequest, events []eventsv1.Event) (found []eventsv1.Event) {
+func eventsOf(r *v1alpha1.KickRequest, events []corev1.Event) (found []corev1.Event) {
 	for _, event := range events {
-		regarding, target := event.Regarding, r.Spec.TargetRef
+		regarding, target := event.InvolvedObject, r.Spec.TargetRef
 		ofRequest := regarding.Kind == "KickRequest" && regarding.Name == r.Name && regarding.UID == r.UID
 		ofWorkload := regarding.Kind == string(target.Kind) && regarding.Name == target.Name && regarding.UID == target.UID
 		regards := ofRequest || ofWorkload
@@ -98,11 +98,11 @@ func eventsOf(r *v1alpha1.KickRequest, events []eventsv1.Event) (found []eventsv
 			found = append(found, event)
 		}
 	}
-	slices.SortStableFunc(found, func(a, b eventsv1.Event) int { return instantOf(a).Compare(instantOf(b)) })
+	slices.SortStableFunc(found, func(a, b corev1.Event) int { return instantOf(a).Compare(instantOf(b)) })
 	return found
 }
 
-func instantOf(event eventsv1.Event) time.Time {
+func instantOf(event corev1.Event) time.Time {
 	if !event.EventTime.IsZero() {
 		return event.EventTime.Time
 	}
@@ -118,9 +118,9 @@ var kindOfEvent = map[string]Kind{
 }
 
 // addEvents adds an item for each event. Each event also ends the wait or rollout before it.
-func (l *Lane) addEvents(events []eventsv1.Event, now time.Time) {
+func (l *Lane) addEvents(events []corev1.Event, now time.Time) {
 	for _, event := range events {
-		item := Item{Kind: kindOfEvent[event.Reason], From: instantOf(event), Text: event.Note}
+		item := Item{Kind: kindOfEvent[event.Reason], From: instantOf(event), Text: event.Message}
 		if item.Kind == "" {
 			continue
 		}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -39,10 +38,10 @@ func requestOf(name string, status v1alpha1.KickRequestStatus, reason, message s
 	}
 }
 
-func event(kind, name, uid, reason, note string, seconds int) eventsv1.Event {
-	return eventsv1.Event{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}, EventTime: micro(seconds), Reason: reason, Note: note,
-		Regarding: corev1.ObjectReference{Kind: kind, Name: name, UID: types.UID(uid)},
+func event(kind, name, uid, reason, note string, seconds int) corev1.Event {
+	return corev1.Event{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}, EventTime: micro(seconds), Reason: reason, Message: note,
+		InvolvedObject: corev1.ObjectReference{Kind: kind, Name: name, UID: types.UID(uid)},
 	}
 }
 
@@ -69,7 +68,7 @@ func day() timeline.Timeline {
 		}, v1alpha1.ReasonRolloutFailed, "the Deployment exceeded its progress deadline"),
 		requestOf("old", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseSucceeded, Causes: secretAt(-900000)}, v1alpha1.ReasonSucceeded, ""),
 	}
-	events := []eventsv1.Event{
+	events := []corev1.Event{
 		event("Deployment", "web", "web", "KickSucceeded", "the restart is complete", -3540),
 		event("KickRequest", "deployment-web", "request-web", "KickWaiting", "QuietPeriod: collecting changes", -3700),
 		event("Deployment", "web", "web", "Kicked", "restarting because of Secret db", -3600),
@@ -82,7 +81,7 @@ func day() timeline.Timeline {
 // crowded is a night on which much happened, to workloads with long names.
 func crowded() timeline.Timeline {
 	var requests []v1alpha1.KickRequest
-	var events []eventsv1.Event
+	var events []corev1.Event
 	for i := range 14 {
 		name := fmt.Sprintf("payments-reconciliation-worker-%d", i)
 		if i%5 == 0 {
