@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"regexp"
 	"runtime/debug"
 	"testing"
 )
@@ -15,5 +17,13 @@ func TestTheVersionComesFromTheLinkerOrTheModule(t *testing.T) {
 		if got := versionOf(tc.linked, &debug.BuildInfo{Main: debug.Module{Version: tc.module}}); got != tc.want {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
+	}
+}
+
+// `go install PATH@VERSION` refuses such a module.
+func TestTheModuleHasNoReplaceOrExclude(t *testing.T) {
+	module, err := os.ReadFile("../../go.mod")
+	if found := regexp.MustCompile(`(?m)^(replace|exclude)\b.*`).Find(module); err != nil || found != nil {
+		t.Errorf("go.mod has %q (%v)", found, err)
 	}
 }

@@ -37,7 +37,7 @@ func newTestNotification(p *plugin) *cobra.Command {
 			if timeout <= 0 {
 				return errors.New("--timeout must be above zero, such as 30s")
 			}
-			result, err := testNotification(ctx, s.Cluster, arguments[0], timeout)
+			result, err := testNotification(ctx, s, arguments[0], timeout)
 			if err != nil {
 				return fmt.Errorf("test the notification %s of namespace %s: %w", arguments[0], s.Namespace, err)
 			}
@@ -53,20 +53,18 @@ func newTestNotification(p *plugin) *cobra.Command {
 }
 
 // testNotification asks for a test message and waits for the result.
-func testNotification(
-	ctx context.Context, cluster *connection.Cluster, name string, timeout time.Duration,
-) (*v1alpha1.NotificationTest, error) {
-	id, key := rand.Text(), types.NamespacedName{Namespace: cluster.Namespace, Name: name}
+func testNotification(ctx context.Context, s *session, name string, timeout time.Duration) (*v1alpha1.NotificationTest, error) {
+	id, key := rand.Text(), types.NamespacedName{Namespace: s.Namespace, Name: name}
 	asked := &v1alpha1.KickNotification{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.NotificationTestAnnotation, id)
-	if err := cluster.Client.Patch(ctx, asked, client.RawPatch(types.MergePatchType, patch)); err != nil {
+	if err := s.Client.Patch(ctx, asked, client.RawPatch(types.MergePatchType, patch)); err != nil {
 		return nil, err
 	}
-	defer endTest(ctx, cluster, asked, id)
+	defer endTest(ctx, s.Cluster, asked, id)
 	var result *v1alpha1.NotificationTest
-	err := wait.PollUntilContextTimeout(ctx, testPollInterval, timeout, false, func(ctx context.Context) (bool, error) {
+	reported := func(ctx context.Context) (bool, error) {
 		var present v1alpha1.KickNotification
-		if err := cluster.Client.Get(ctx, key, &present); err != nil {
+		if err := s.Client.Get(ctx, key, &present); err != nil {
 			return false, err
 		}
 		if result = present.Status.LastTest; result != nil && result.ID == id {
@@ -76,8 +74,13 @@ func testNotification(
 			return false, errors.New("another write has replaced this test; try again")
 		}
 		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	err := wait.PollUntilContextCancel(ctx, testPollInterval, false, func(ctx context.Context) (bool, error) {
+		return acrossOutages(ctx, s.console, reported)
 	})
-	if errors.Is(err, context.DeadlineExceeded) {
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, fmt.Errorf("KICK reported no result within %s; `kubectl kick doctor` shows its health and version", timeout)
 	}
 	return result, err

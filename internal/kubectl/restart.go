@@ -192,7 +192,12 @@ func (s restarter) ask(ctx context.Context, target *workload.Workload, manual *v
 // await follows the requests until all restarts have ended.
 func (s restarter) await(ctx context.Context, restarts []asked) (failures error) {
 	open, last := slices.Clone(restarts), map[string]string{}
-	err := s.Follow(ctx, false, restarts[0].request.ResourceVersion, func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
+	written := &v1alpha1.KickRequestList{ListMeta: metav1.ListMeta{ResourceVersion: restarts[0].request.ResourceVersion}}
+	for _, a := range restarts {
+		written.Items = append(written.Items, *a.request)
+	}
+	changes := &follower{session: s.session}
+	changes.handle = func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
 		open = slices.DeleteFunc(open, func(a asked) bool {
 			if r.Name != a.request.Name || r.CreationTimestamp.Before(&a.request.CreationTimestamp) {
 				return false
@@ -210,8 +215,8 @@ func (s restarter) await(ctx context.Context, restarts []asked) (failures error)
 			return over
 		})
 		return len(open) == 0, nil
-	})
-	if err != nil && ctx.Err() == nil {
+	}
+	if err := changes.follow(ctx, written); err != nil {
 		return errors.Join(failures, err)
 	}
 	for _, a := range open {

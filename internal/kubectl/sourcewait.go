@@ -39,16 +39,19 @@ func waitForSource(ctx context.Context, s *session, options waitOptions, argumen
 	}
 	name := query.Source.Entry()
 	var shown []string
-	for ctx.Err() == nil {
-		began := time.Now()
+	var began time.Time
+	look := func(ctx context.Context) (*scan.Report, error) {
+		began = time.Now()
 		report, err := scan.Run(ctx, s.Cluster, query)
-		switch {
-		case ctx.Err() != nil:
-			continue
-		case err != nil:
+		if err == nil && len(report.Unseen) > 0 {
+			err = listError("cannot check which Pods have an old value of "+name+" in "+report.Where(), report.Unseen)
+		}
+		return report, err
+	}
+	// The first scan is not repeated, so that a wrong address fails at once.
+	for report, err := look(ctx); ctx.Err() == nil; report, err = acrossOutages(ctx, s.console, look) {
+		if err != nil {
 			return err
-		case len(report.Unseen) > 0:
-			return listError("cannot check which Pods have an old value of "+name+" in "+report.Where(), report.Unseen)
 		}
 		progress := progressOf(report, since)
 		switch missing := checkExists(query, report); {
@@ -68,10 +71,7 @@ func waitForSource(ctx context.Context, s *session, options waitOptions, argumen
 			}
 		}
 		shown = lines
-		select {
-		case <-ctx.Done():
-		case <-time.After(max(pollInterval, 3*time.Since(began))): // A large cluster gets time to rest.
-		}
+		pause(ctx, max(pollInterval, 3*time.Since(began))) // A large cluster gets time to rest.
 	}
 	return listError(whyStopped(ctx)+" waiting for "+name, shown)
 }

@@ -90,7 +90,7 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 	if !options.watch {
 		return nil
 	}
-	return s.Follow(ctx, options.everywhere, list.ResourceVersion, func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
+	show := func(kind watch.EventType, r *v1alpha1.KickRequest) (bool, error) {
 		switch {
 		case len(arguments) > 0 && !wanted(r):
 		case kind == watch.Deleted:
@@ -100,7 +100,8 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 			table.add(r, s.Now()) // A change shows even if it ends the request.
 		}
 		return false, table.Flush()
-	})
+	}
+	return (&follower{session: s, everywhere: options.everywhere, handle: show}).follow(ctx, list)
 }
 
 // remarkOnFailures counts the failed restarts that the table leaves out because they have ended.

@@ -128,12 +128,8 @@ func waitForWorkloads(ctx context.Context, s *session, options waitOptions, argu
 	for _, key := range keys {
 		g.fail(key, g.add(ctx, key))
 	}
-	for g.poll(ctx); len(g.open) > 0 && ctx.Err() == nil; {
-		select {
-		case <-ctx.Done():
-		case <-time.After(pollInterval):
-			g.poll(ctx)
-		}
+	for g.poll(ctx); len(g.open) > 0 && pause(ctx, pollInterval); {
+		g.poll(ctx)
 	}
 	for _, w := range g.open {
 		g.failures = append(g.failures, gaveUp(ctx, g.name(w.key), w.last))
@@ -172,7 +168,7 @@ func (g *waitGroup) add(ctx context.Context, key workload.Key) error {
 // poll checks each open workload once, and prints what is new.
 func (g *waitGroup) poll(ctx context.Context) {
 	g.open = slices.DeleteFunc(g.open, func(w *waiter) bool {
-		seen, err := w.check(ctx)
+		seen, err := acrossOutages(ctx, g.console, w.check)
 		switch {
 		case ctx.Err() != nil:
 			return false

@@ -2,13 +2,10 @@ package connection
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/watch"
-	watchtools "k8s.io/client-go/tools/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -55,33 +52,4 @@ func (c *Cluster) Requests(ctx context.Context, everywhere bool) (*v1alpha1.Kick
 		return nil, fmt.Errorf("list the requests: %w", err)
 	}
 	return list, nil
-}
-
-// Handler takes a change of a request, and returns true to end the watch.
-type Handler func(watch.EventType, *v1alpha1.KickRequest) (bool, error)
-
-// Follow passes changes of requests to the handler until it returns true or the context ends.
-func (c *Cluster) Follow(ctx context.Context, everywhere bool, version string, handle Handler) error {
-	for {
-		changes, err := c.Client.Watch(ctx, &v1alpha1.KickRequestList{}, c.In(everywhere),
-			&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: version}})
-		if err != nil {
-			return fmt.Errorf("watch the requests: %w", err)
-		}
-		_, err = watchtools.UntilWithoutRetry(ctx, changes, func(event watch.Event) (bool, error) {
-			changed, ok := event.Object.(*v1alpha1.KickRequest)
-			if !ok {
-				version = "" // The version has probably expired, so start over.
-				return false, watchtools.ErrWatchClosed
-			}
-			version = changed.ResourceVersion
-			return handle(event.Type, changed)
-		})
-		switch {
-		case ctx.Err() != nil:
-			return nil //nolint:nilerr // The caller has ended the watch.
-		case !errors.Is(err, watchtools.ErrWatchClosed): // The API server closes every watch after a while.
-			return err
-		}
-	}
 }

@@ -3,6 +3,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -76,10 +77,12 @@ func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*I
 func (i *Inspector) HasLedger() bool { return i.ledger != nil }
 
 // ReloadLedger reads the ledger again, if the user may read it.
-func (i *Inspector) ReloadLedger(ctx context.Context) (err error) {
-	if i.HasLedger() {
-		i.ledger, err = ledger.Read(ctx, i.cluster.Client, i.cluster.KickNamespace, i.namespace)
+func (i *Inspector) ReloadLedger(ctx context.Context) error {
+	if !i.HasLedger() {
+		return nil
 	}
+	read, err := ledger.Read(ctx, i.cluster.Client, i.cluster.KickNamespace, i.namespace)
+	i.ledger = cmp.Or(read, i.ledger) // After a failed read the user may still read it.
 	return err
 }
 
