@@ -166,7 +166,8 @@ var _ = Describe("kubectl kick restart", func() {
 			_, complaints, err = kick(ctx, append([]string{"timeline", "-n", namespace}, user...)...)
 			Expect(err).NotTo(HaveOccurred())
 			Expect(complaints).To(BeEmpty(), "these roles may list events")
-			Expect(kubectl(ctx, append([]string{"get", "kick", "-n", namespace}, user...)...)).To(ContainSubstring("deployment-web"))
+			all := []string{"get", "kick", "-n", namespace, "--cache-dir", GinkgoT().TempDir()} // The shared cache is older than the CRDs.
+			Expect(kubectl(ctx, append(all, user...)...)).To(ContainSubstring("deployment-web"))
 		}
 		drawn := shows(ctx, "timeline", "-n", namespace, "-o", "svg")
 		for decoder := xml.NewDecoder(strings.NewReader(drawn)); ; {
