@@ -36,7 +36,8 @@ func presentCluster() (cluster, error) {
 			"`make demo` needs no cluster")
 	}
 	// An auth provider writes refreshed tokens back to the files.
-	access, err := clientcmd.NewNonInteractiveClientConfig(*config, config.CurrentContext, &clientcmd.ConfigOverrides{}, files).ClientConfig()
+	chosen := clientcmd.NewNonInteractiveClientConfig(*config, config.CurrentContext, &clientcmd.ConfigOverrides{}, files)
+	access, err := chosen.ClientConfig()
 	if err != nil {
 		return cluster{}, fmt.Errorf("context %s of the kubeconfig: %w", config.CurrentContext, err)
 	}

@@ -33,7 +33,9 @@ func loaderOf(target cluster, nodes []corev1.Node) *loader {
 			case isKind && strings.HasPrefix(id, "kind://") && strings.Contains(id, "/"+kind+"/"):
 				return kindLoader(kind, id, nodes)
 			case isK3d && strings.HasPrefix(node.Name, called+"-"):
-				return &loader{program: "k3d", arguments: []string{"image", "import", "--cluster", k3d}, listers: listersIn("docker", nodes)}
+				return &loader{
+					program: "k3d", arguments: []string{"image", "import", "--cluster", k3d}, listers: listersIn("docker", nodes),
+				}
 			case called != "" && node.Labels["minikube.k8s.io/name"] == called:
 				return &loader{
 					program: "minikube", arguments: []string{"image", "load", "--profile", called},
@@ -91,7 +93,7 @@ func (in installer) checkLoaded(ctx context.Context, tool *loader, tag name.Tag)
 		case err != nil || len(images) == 0: // A running node has some image.
 			in.say("Warning: cannot check that the image has arrived, because `%s` lists no images.", command)
 		case !slices.Contains(images, tag.String()):
-			return fmt.Errorf("%s has not loaded the image: `%s` does not list %s. The output of %[1]s above may say why, such as a full disk",
+			return fmt.Errorf("%s has not loaded the image: `%s` does not list %s. The output of %[1]s above may say why",
 				tool.program, command, tag)
 		}
 	}

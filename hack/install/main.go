@@ -90,7 +90,8 @@ func (in installer) install(ctx context.Context) error {
 	}
 	in.say("\nInstalling the chart, and waiting for its Pods")
 	if err := in.run(ctx, helm, in.upgradeArguments(target.context, chart, way, tag)...); err != nil {
-		return fmt.Errorf("%w\nIf the Pods did not become ready, `kubectl describe pods -n %s` says why. %s", err, in.namespace, way.pullAdvice())
+		return fmt.Errorf("%w\nIf the Pods did not become ready, `kubectl describe pods -n %s` says why. %s",
+			err, in.namespace, way.pullAdvice())
 	}
 	return in.examine(ctx, target)
 }

@@ -80,7 +80,8 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		startAtZero(ofKind, OutcomeStamped, OutcomeSucceeded, OutcomeFailed, OutcomeDenied)
 	}
 	for _, format := range []v1alpha1.NotificationFormat{v1alpha1.FormatJSON, v1alpha1.FormatCloudEvents, v1alpha1.FormatSlack} {
-		startAtZero(m.notifications.MustCurryWith(prometheus.Labels{"format": string(format)}), MessageDelivered, MessageFailed, MessageDropped)
+		ofFormat := m.notifications.MustCurryWith(prometheus.Labels{"format": string(format)})
+		startAtZero(ofFormat, MessageDelivered, MessageFailed, MessageDropped)
 	}
 	return m
 }
