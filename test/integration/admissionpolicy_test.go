@@ -51,6 +51,7 @@ var _ = Describe("KICK's service account", func() {
 			Expect(clientOf(bed.As(kickUser)).Patch(ctx, copyOf(w), restartPatch("now"), client.DryRunAll)).To(Succeed())
 			own := fmt.Sprintf(`{"metadata":{"annotations":{%q:"x",%q:"x"}}}`, displaced.Annotation, wish.Annotation)
 			Expect(dryRunAsKick(ctx, w, own)).To(Succeed())
+			Expect(dryRunAsKick(ctx, w, `[{"op":"remove","path":"/metadata/managedFields/0/fieldsV1"}]`)).To(Succeed())
 			for field, patch := range map[string]string{
 				"spec.template.spec.containers":        `[{"op":"replace","path":"/spec/template/spec/containers/0/image","value":"other"}]`,
 				"spec.template.spec.serviceAccount":    `{"spec":{"template":{"spec":{"serviceAccountName":"admin"}}}}`, // Its old name.
