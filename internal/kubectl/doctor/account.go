@@ -19,13 +19,13 @@ func checkAccount(ctx context.Context, e *examination) {
 		return
 	}
 	manager := e.manager.Deployment
-	const otherAccount = `{"spec":{"template":{"spec":{"serviceAccountName":"kick-doctor"}}}}`
+	otherAccount := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"template":{"spec":{"serviceAccountName":"kick-doctor"}}}}`))
 	type dryRun struct {
 		action string
 		answer error
 	}
 	dryRuns := []dryRun{
-		{"change a workload's Pod spec", account.Patch(ctx, manager.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(otherAccount)))},
+		{"change a workload's Pod spec", account.Patch(ctx, manager.DeepCopy(), otherAccount)},
 		{"create arbitrary Secrets", account.Create(ctx, &corev1.Secret{
 			ObjectMeta: metav1.ObjectMeta{Namespace: e.Namespace, GenerateName: "kick-doctor-"},
 		})},
@@ -67,7 +67,8 @@ func (e *examination) asAccount(ctx context.Context) client.Client {
 	// The new client replaces the user of --as, so that user's permission has to be checked first.
 	review := &authorizationv1.SelfSubjectAccessReview{}
 	review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{
-		Verb: "impersonate", Resource: "serviceaccounts", Namespace: e.Namespace, Name: e.manager.Deployment.Spec.Template.Spec.ServiceAccountName,
+		Verb: "impersonate", Resource: "serviceaccounts", Namespace: e.Namespace,
+		Name: e.manager.Deployment.Spec.Template.Spec.ServiceAccountName,
 	}
 	if e.failed(e.Client.Create(ctx, review), subject) {
 		return nil
