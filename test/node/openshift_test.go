@@ -20,6 +20,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/selfsigned"
 )
 
+// runsLast marks a spec that leaves the installation changed.
+const runsLast = SpecPriority(-1)
+
 // groupsOfProcesses returns the main group and the other groups of each process of a user, as the kernel shows them.
 func groupsOfProcesses(user string) (groups [][]string) {
 	files, _ := filepath.Glob("/proc/[0-9]*/status")
@@ -39,7 +42,7 @@ func groupsOfProcesses(user string) (groups [][]string) {
 
 var _ = Describe("The manager", func() {
 	// The values stand in for OpenShift's admission, which writes the ids into the Pod. The second upgrade has no spare node.
-	It("works under an arbitrary user id with group 0, on the network of its node", Serial, func(ctx SpecContext) {
+	It("works under an arbitrary user id with group 0, on the network of its node", Serial, runsLast, func(ctx SpecContext) {
 		const user = "1000680000"
 		certificate, key, err := selfsigned.Issue("kick-webhook."+kickNamespace+".svc", time.Now(), rand.Reader)
 		Expect(err).NotTo(HaveOccurred())
