@@ -77,8 +77,8 @@ func checkWebhooks(ctx context.Context, e *examination) {
 }
 
 // timedOut matches the API server's errors for a webhook whose packets are dropped. EKS refuses an address outside its network.
-var timedOut = regexp.MustCompile(`(?i)failed calling webhook.*(deadline exceeded|timeout\b[^=]|timeout$|timed out|address is not allowed)` +
-	`|request did not complete within`)
+var timedOut = regexp.MustCompile(`(?i)failed calling webhook.*(deadline exceeded|timeout\b[^=]|timeout$|timed out|` +
+	`address is not allowed)|request did not complete within`)
 
 // checkAnswers creates an invalid policy in a dry run, which the webhook must refuse.
 func checkAnswers(ctx context.Context, e *examination) {
