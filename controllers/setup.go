@@ -51,7 +51,7 @@ import (
 // +kubebuilder:rbac:groups=authentication.k8s.io,resources=tokenreviews,verbs=create
 // +kubebuilder:rbac:groups=authorization.k8s.io,resources=subjectaccessreviews,verbs=create
 // +kubebuilder:rbac:groups=kick.dev,resources=kickledgers,verbs=get;list;create;update;delete,namespace=kick-system
-// +kubebuilder:rbac:groups="",resources=secrets,verbs=create,namespace=kick-system
+// +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create,namespace=kick-system
 // +kubebuilder:rbac:groups="",resources=events,verbs=create;patch,namespace=kick-system
 // +kubebuilder:rbac:groups=coordination.k8s.io,resources=leases,verbs=get;create;update;patch,namespace=kick-system
 
@@ -61,6 +61,8 @@ type Options struct {
 	Namespace string
 	// WatchNamespaces are the namespaces whose objects are cached; nil stands for all.
 	WatchNamespaces []string
+	// WithoutSecrets is true if KICK has no permission on Secrets outside its own namespace.
+	WithoutSecrets bool
 	// Sources serves the metadata of Secrets and ConfigMaps from the cache of the manager.
 	Sources client.Reader
 	// Workloads serves the workloads from the cache of the manager.
@@ -165,11 +167,14 @@ func New(cluster Cluster, options Options) *Controllers {
 	store := ledger.NewStore(cluster.Live, cluster.Client, options.Namespace)
 	scopes := &facts.Scopes{
 		Cache: cluster.Client, Records: store, Budgets: cluster.Budgets, Reserved: options.Namespace, Watched: options.WatchNamespaces,
-		Sources: &source.Reader{Cache: options.Sources, Live: cluster.Live},
+		Sources: &source.Reader{Cache: options.Sources, Live: cluster.Live}, WithoutSecrets: options.WithoutSecrets,
 		Workloads: &workload.Client{
 			Cache: options.Workloads, Live: cluster.Live, Writer: cluster.Client, Namespaced: options.WatchNamespaces != nil,
 			SigningKey: func() []byte { return store.Key().Secret }, Rollouts: cluster.Rollouts,
 		},
+	}
+	if options.WithoutSecrets {
+		scopes.Sources.SecretsOnlyIn = options.Namespace
 	}
 	c := &Controllers{Ledger: store, Flusher: ledger.NewFlusher(store, cluster.Clock)}
 	c.restarts = restarts.New(restarts.Config{

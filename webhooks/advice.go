@@ -73,6 +73,7 @@ func SpecAdvice(spec *v1alpha1.KickPolicySpec, parsed policy.Policy, now time.Ti
 		parsed.Schedule.Over(now), // a freeze of last year
 		atRewrittenDates(a),       // a freeze that ends a day early
 		atFreeze(a),               // a freeze that reaches less, or restrains more, than its writer thinks
+		atSecrets(a),              // a term about Secrets, which this installation does not follow
 		atQuiet(a),                // a quiet period that is never waited for
 	)
 }
@@ -82,6 +83,21 @@ func atReservedNamespace(a advised) []string {
 		return nil
 	}
 	return []string{"metadata.namespace: this is KICK's own namespace, where no policy manages anything"}
+}
+
+func atSecrets(a advised) (warnings []string) {
+	if !a.parsed.WithoutSecrets {
+		return nil
+	}
+	if a.parsed.Expiry > 0 {
+		warnings = append(warnings, "spec.schedule.expiry: has no effect on certificates in Secrets, because "+policy.SecretsNotFollowed)
+	}
+	for _, shared := range a.parsed.SharedSources {
+		if shared.Kind == v1alpha1.Secret {
+			warnings = append(warnings, "spec.restart.sharedSources: "+shared.Entry()+" has no effect, because "+policy.SecretsNotFollowed)
+		}
+	}
+	return warnings
 }
 
 var selectorPath = field.NewPath("spec", "discovery", "workloadSelector")

@@ -70,7 +70,8 @@ func unprobedCanaries(ctx context.Context, scopes *facts.Scopes, judged policy.P
 func likelySources(c facts.Consumer) (sources []deps.Source) {
 	for _, reference := range c.Workload.References() {
 		omission := c.Scope.Omission(source.Described(reference, &metav1.ObjectMeta{}))
-		if omission == policy.Admitted || omission == policy.Unselected {
+		likely := omission == policy.Admitted || omission == policy.Unselected
+		if likely && !c.Scope.CannotRead(reference.Kind) {
 			sources = append(sources, reference.Source)
 		}
 	}

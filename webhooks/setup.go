@@ -25,6 +25,8 @@ type Options struct {
 	Namespace string
 	// WatchNamespaces are the namespaces whose objects are cached; nil stands for all.
 	WatchNamespaces []string
+	// WithoutSecrets is true if KICK has no permission on Secrets outside its own namespace.
+	WithoutSecrets bool
 	// Workloads serves the workloads from the cache of the manager.
 	Workloads workload.Store
 	// ServiceAccount is the name of KICK's service account in that namespace. If it is empty, the guard treats no user as KICK.
@@ -55,6 +57,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 	counts := report.NewAdmission(metrics.Registry)
 	workloads := &workload.Client{Cache: options.Workloads, Live: &sparingReader{Reader: mgr.GetAPIReader(), clock: clock.RealClock{}}}
 	scopes := &facts.Scopes{Cache: mgr.GetCache(), Workloads: workloads, Reserved: options.Namespace, Watched: options.WatchNamespaces}
+	scopes.WithoutSecrets = options.WithoutSecrets
 	stored := ledger.Follower{Live: mgr.GetAPIReader(), Namespace: options.Namespace}
 	restarts := &guard{
 		decoder: admission.NewDecoder(mgr.GetScheme()), scopes: scopes, ledger: stored, clock: options.Clock,

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -15,6 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
 
@@ -57,7 +59,8 @@ func (t *sourcesTeller) readings(ctx context.Context, key workload.Key) ([]byte,
 	}
 	live, scopes := t.scopes.Workloads.Live, *t.scopes
 	scopes.Cache, scopes.Records = live, records
-	scopes.Sources = (&source.Snapshots{Live: live}).Of(ctx, key.Namespace, target.References())
+	unreadable := func(reference deps.Reference) bool { return scopes.WithoutSecrets && reference.Kind == v1alpha1.Secret }
+	scopes.Sources = (&source.Snapshots{Live: live}).Of(ctx, key.Namespace, slices.DeleteFunc(slices.Clone(target.References()), unreadable))
 	readings, err := scopes.Readings(ctx, target)
 	if err != nil {
 		return nil, err

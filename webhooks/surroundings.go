@@ -17,6 +17,7 @@ import (
 // Advice returns the warnings for a valid policy. A failed read costs some warnings and never refuses the policy.
 func Advice(ctx context.Context, scopes *facts.Scopes, clock Clock, judged v1alpha1.Policy, may Readable) []string {
 	parsed, _ := policy.Parse(judged)
+	parsed.WithoutSecrets = scopes.WithoutSecrets
 	if parsed.Cluster && !scopes.ClusterWide() {
 		return []string{"KICK is installed for some namespaces only, and ignores every ClusterKickPolicy"}
 	}

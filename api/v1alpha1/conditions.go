@@ -69,6 +69,9 @@ const (
 	ReasonWindowOver = "WindowOver"
 )
 
+// ConditionSecretsFollowed is False on every policy while KICK runs without permission on Secrets, and absent otherwise.
+const ConditionSecretsFollowed = "SecretsFollowed"
+
 // Reasons of a KickPolicy.
 const (
 	// ReasonSuspended (Policy): `spec.suspend` is true. KICK still records changes, and the policy stays Ready.
@@ -92,8 +95,9 @@ const (
 	// ReasonSecretMissing (Notification): the Secret of `spec.secretRef` does not exist.
 	// Do: Create it, with the label `kick.dev/notification: "true"`.
 	ReasonSecretMissing = "SecretMissing"
-	// ReasonSecretNotPermitted (Notification): the Secret lacks the label `kick.dev/notification: "true"` and is not permitted otherwise.
-	// Do: Add the label.
+	// ReasonSecretNotPermitted (Notification): the Secret lacks the label `kick.dev/notification: "true"` and is not permitted otherwise,
+	// or KICK runs [without Secrets](installation.md#configmaps-only).
+	// Do: Add the label, or set the chart value that the message names.
 	ReasonSecretNotPermitted = "SecretNotPermitted"
 	// ReasonSecretInvalid (Notification): the Secret holds no valid URL, or malformed headers.
 	// Do: Mend what the message names.

@@ -302,7 +302,8 @@ type KickPolicyStatus struct {
 	NextOpenings []Opening `json:"nextOpenings,omitempty"`
 
 	// conditions always holds Ready, Reconciling, Stalled, ScopeExclusive and SelectorsMatch. A policy that has a window with dates
-	// also has ScheduleCurrent. One that asks for Rollouts or follows CSI also has IntegrationsAvailable.
+	// also has ScheduleCurrent. One that asks for Rollouts or follows CSI also has IntegrationsAvailable. SecretsFollowed is
+	// present, and False, while KICK runs without permission on Secrets.
 	//
 	// +optional
 	// +listType=map

@@ -229,6 +229,10 @@ const (
 	// limits](limits.md). Under `adoption: Trust`, KICK may have taken that on trust: the message says so.
 	// Do: Nothing.
 	ReasonAlreadyFresh = "AlreadyFresh"
+	// ReasonSecretsNotFollowed (NoLongerRequired): no ConfigMap calls for a restart, and KICK cannot verify the workload's Secrets because
+	// it runs [without Secrets](installation.md#configmaps-only). A policy's condition SecretsFollowed shows this reason too.
+	// Do: After you change a Secret, run `kubectl kick restart`.
+	ReasonSecretsNotFollowed = "SecretsNotFollowed"
 	// ReasonNotManaged (NoLongerRequired): no policy selects the workload, or it consumes no source that a policy covers. This says
 	// nothing about what the Pods carry.
 	// Do: If KICK should manage it, check the selectors with `kubectl kick preview`.

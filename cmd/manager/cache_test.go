@@ -38,7 +38,7 @@ func TestTheCacheIsSlim(t *testing.T) {
 		return nil
 	}
 	sources := &source.Cache{}
-	options := cacheOptions(nil, sources)
+	options := cacheOptions(options{followSecrets: true}, sources)
 	if want := len(workload.Objects()) + 3; len(options.ByObject) != want {
 		t.Errorf("%d kinds have their own cache options, want %d", len(options.ByObject), want)
 	}

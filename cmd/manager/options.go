@@ -23,6 +23,7 @@ import (
 // options holds the command line's settings.
 type options struct {
 	watchNamespaces      []string
+	followSecrets        bool
 	leaderElect          bool
 	replicas             int
 	requestTTL           time.Duration
@@ -93,6 +94,8 @@ func (o *options) bindController(flags *flag.FlagSet) {
 		"Namespaces to work in, separated by commas. KICK then needs only Roles in these namespaces, in its own "+
 			"and in Argo CD's. (default all namespaces)",
 		setList(&o.watchNamespaces))
+	flags.BoolVar(&o.followSecrets, "follow-secrets", true,
+		"Restart workloads when their Secrets change. If false, KICK needs no permission on Secrets outside its own namespace.")
 	flags.BoolVar(&o.leaderElect, "leader-elect", true,
 		"Elect a leader among the replicas. Only a single replica may run without an election.")
 	flags.IntVar(&o.replicas, "replicas", 1,

@@ -85,7 +85,7 @@ func (r *replica) discover(ctx context.Context) error {
 	if err := apiserver.Unavailable(ctx, r.server); err != nil {
 		return err
 	}
-	for object := range cacheOptions(nil, r.sources).ByObject {
+	for object := range cacheOptions(r.options, r.sources).ByObject {
 		if _, err := apiutil.IsObjectNamespaced(object, newScheme(), r.kinds); err != nil {
 			return fmt.Errorf("ask the API server for its kinds: %w", err)
 		}
@@ -128,6 +128,7 @@ func (r *replica) addControllers() error {
 	return controllers.SetupWithManager(r.mgr, controllers.Options{
 		Namespace:             o.namespace,
 		WatchNamespaces:       cachedNamespaces(o),
+		WithoutSecrets:        !o.followSecrets,
 		Sources:               r.sources.Reader(r.mgr.GetCache()),
 		Workloads:             &r.workloads,
 		RequestTTL:            o.requestTTL,
@@ -148,6 +149,7 @@ func (r *replica) addWebhooks() error {
 	webhooks.SetupWithManager(r.mgr, webhooks.Options{
 		Namespace:       o.namespace,
 		WatchNamespaces: cachedNamespaces(o),
+		WithoutSecrets:  !o.followSecrets,
 		Workloads:       &r.workloads,
 		ServiceAccount:  o.serviceAccount,
 		Exempt:          o.exempt,

@@ -28,7 +28,7 @@ const firstLists = 10 * 365 * 24 * time.Hour
 func managerOptions(o options, sources *source.Cache) ctrl.Options {
 	return ctrl.Options{
 		Scheme:     newScheme(),
-		Cache:      cacheOptions(cachedNamespaces(o), sources),
+		Cache:      cacheOptions(o, sources),
 		Controller: ctrlconfig.Controller{CacheSyncTimeout: firstLists},
 		Client: client.Options{Cache: &client.CacheOptions{
 			// Sources are cached as metadata only, and ledgers not at all.
@@ -53,9 +53,9 @@ func newScheme() *runtime.Scheme {
 	return scheme
 }
 
-// cacheOptions keep memory proportional to the number of objects and not to their size. Nothing outside of the given
-// namespaces is listed or watched; nil stands for all.
-func cacheOptions(namespaces []string, sources *source.Cache) cache.Options {
+// cacheOptions keep memory proportional to the number of objects and not to their size. Nothing outside of the cached
+// namespaces is listed or watched.
+func cacheOptions(o options, sources *source.Cache) cache.Options {
 	shared := true // KICK never modifies an object from the cache.
 	byObject := map[client.Object]cache.ByObject{
 		&v1alpha1.KickRequest{}: {Transform: cache.TransformStripManagedFields(), UnsafeDisableDeepCopy: &shared},
@@ -63,11 +63,15 @@ func cacheOptions(namespaces []string, sources *source.Cache) cache.Options {
 	for _, object := range workload.Objects() {
 		byObject[object] = cache.ByObject{Transform: workload.Slim, UnsafeDisableDeepCopy: &shared}
 	}
-	for _, object := range source.Objects() {
-		byObject[object] = cache.ByObject{Transform: source.Slim, UnsafeDisableDeepCopy: &shared}
+	for _, kind := range source.Kinds() {
+		cached := cache.ByObject{Transform: source.Slim, UnsafeDisableDeepCopy: &shared}
+		if kind == v1alpha1.Secret && !o.followSecrets { // KICK still watches the key of the fingerprints.
+			cached.Namespaces = map[string]cache.Config{o.namespace: {}}
+		}
+		byObject[source.Metadata(kind)] = cached
 	}
 	only := map[string]cache.Config{}
-	for _, namespace := range namespaces {
+	for _, namespace := range cachedNamespaces(o) {
 		only[namespace] = cache.Config{}
 	}
 	return cache.Options{

@@ -71,6 +71,8 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 	switch {
 	case err != nil:
 		return ctrl.Result{}, err
+	case c.Scopes.Sources.Hidden(key):
+		return ctrl.Result{}, nil // Its record stays, and shows a change once KICK follows Secrets again.
 	case key == c.keySecret():
 		return ctrl.Result{}, c.keepKey(ctx, metadata)
 	case metadata == nil:

@@ -26,13 +26,12 @@ type address struct {
 // has changed. It returns the zero endpoint if it skips the read or the Secret is unusable.
 func (d *delivery) endpoint(ctx context.Context) (notify.Endpoint, error) {
 	name := types.NamespacedName{Namespace: d.notification.Namespace, Name: d.notification.Spec.SecretRef.Name}
-	metadata, err := d.Sources.Metadata(ctx, source.Key{
-		Namespace: name.Namespace, Source: deps.Source{Kind: v1alpha1.Secret, Name: name.Name},
-	})
+	key := source.Key{Namespace: name.Namespace, Source: deps.Source{Kind: v1alpha1.Secret, Name: name.Name}}
+	metadata, err := d.Sources.Metadata(ctx, key)
 	if err != nil {
 		return notify.Endpoint{}, err
 	}
-	if fault := d.checkSecret(name, metadata); fault != nil {
+	if fault := d.checkSecret(name, metadata, d.Sources.Hidden(key)); fault != nil {
 		d.state.fault, d.state.readAt = fault, secretAt{}
 		return notify.Endpoint{}, nil
 	}
@@ -54,8 +53,11 @@ func (d *delivery) endpoint(ctx context.Context) (notify.Endpoint, error) {
 }
 
 // checkSecret returns a verdict if the Secret is missing or notifications may not use it.
-func (d *delivery) checkSecret(name types.NamespacedName, metadata *metav1.PartialObjectMetadata) *verdict {
+func (d *delivery) checkSecret(name types.NamespacedName, metadata *metav1.PartialObjectMetadata, hidden bool) *verdict {
 	switch {
+	case hidden:
+		return unusable(v1alpha1.ReasonSecretNotPermitted, "KICK has no permission to read the Secret %s, so it sends nothing; "+
+			"set the chart value followSecrets to true, or use KICK's events and alerts instead", name.Name)
 	case metadata == nil:
 		return unusable(v1alpha1.ReasonSecretMissing, "the Secret %s does not exist; create it with the label %s: \"true\"",
 			name.Name, v1alpha1.NotificationSecretLabel)

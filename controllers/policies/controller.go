@@ -59,6 +59,12 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	result, err := r.count(ctx, &status, present, parsed)
 	r.showFeatures(ctx, &status, present)
 	showMiss(&status)
+	if r.Scopes.WithoutSecrets {
+		r.set(&status, present, newCondition(v1alpha1.ConditionSecretsFollowed, false, v1alpha1.ReasonSecretsNotFollowed,
+			policy.SecretsNotFollowed+": a change of a Secret restarts nothing"))
+	} else {
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionSecretsFollowed)
+	}
 	if slices.ContainsFunc(parsed.Schedule.Windows(), func(w schedule.Window) bool { return w.Dates() != "" }) {
 		r.set(&status, present, scheduleCurrent(parsed.Schedule.Over(r.Now())))
 	} else {

@@ -48,7 +48,9 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 		t.match = selection.Finding{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.Narrowing(t.covered)}
 	}
 	if finding, misses := selection.OfSources(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
-		t.match = finding
+		if t.match = finding; scopes.WithoutSecrets {
+			t.match.Message += "; only ConfigMaps were checked, because " + policy.SecretsNotFollowed
+		}
 	}
 	if parsed.Cluster { // Every user may read its status.
 		t.match = t.match.Discreet()

@@ -37,7 +37,8 @@ func (p *pass) announce(ctx context.Context, old, stored *v1alpha1.KickRequest, 
 		return
 	}
 	log := ctrl.LoggerFrom(ctx)
-	if before == nil && after.Reason == v1alpha1.ReasonAlreadyFresh { // A first start would write this line for every workload.
+	needsNoRestart := after.Reason == v1alpha1.ReasonAlreadyFresh || after.Reason == v1alpha1.ReasonSecretsNotFollowed
+	if before == nil && needsNoRestart { // A first start would write this line for every workload.
 		log = log.V(1)
 	}
 	log.Info("request moved", "from", string(old.Status.Phase), "to", string(phase), "reason", after.Reason, "message", after.Message)

@@ -36,6 +36,7 @@ const (
 	gitOpsRules      = `{{- include "` + gitOpsRulesName + `" . | nindent 0 }}` + "\n"
 	watchedRulesName = "kick.watchedRules"
 	watchedRules     = `{{- include "` + watchedRulesName + `" . | nindent 0 }}` + "\n"
+	ifSecrets        = `{{- if include "kick.followsSecrets" . }}` + "\n"
 	releaseFullname  = `{{ include "kick.fullname" . | quote }}`
 )
 
@@ -70,6 +71,11 @@ func role(o object) (string, []document, error) {
 func workingRole(o object) ([]document, error) {
 	across, namespaced := splitRules(rulesOf(o), clusterScoped)
 	owners, inside := splitRules(namespaced, gitOps)
+	secrets, inside := splitRules(inside, map[string]bool{"secrets": true})
+	secretsText, err := ruleText(secrets)
+	if err != nil {
+		return nil, err
+	}
 	featureText, err := featureRules()
 	if err != nil {
 		return nil, err
@@ -99,7 +105,7 @@ func workingRole(o object) ([]document, error) {
 	each.body = "rules:\n" + watchedRules
 	return []document{
 		{define: gitOpsRulesName, body: gitOpsText},
-		{define: watchedRulesName, body: insideText + featureText + gitOpsRules},
+		{define: watchedRulesName, body: insideText + ifSecrets + secretsText + "{{- end }}\n" + featureText + gitOpsRules},
 		cluster, bindingOf(cluster),
 		each, bindingOf(each),
 	}, nil

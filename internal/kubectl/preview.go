@@ -186,6 +186,9 @@ func previewWorkloads(
 	if err != nil {
 		return err
 	}
+	if (policy.Scope{Policies: after}).CannotRead(v1alpha1.Secret) {
+		report.Warnings = append(slices.Clip(report.Warnings), policy.SecretsNotFollowed+": a change of a Secret restarts nothing")
+	}
 	workloads, err := cluster.Workloads().InNamespace(ctx, report.Namespace)
 	if err != nil {
 		return err

@@ -17,9 +17,11 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/canary"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -87,6 +89,10 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		s.remark("%s", nothingFound(s.Namespace, options, arguments))
 	}
 	remarkOnFailures(s.console, list.Items, options, arguments)
+	scopes := inspect.Scopes(s.Cluster, nil)
+	if policies, _ := scopes.Stored(ctx, string(s.In(options.everywhere))); scopes.LacksSecrets(policies) { // A failure costs only the remark.
+		s.remark("%s, so their changes do not show here.", policy.SecretsNotFollowed)
+	}
 	if !options.watch {
 		return nil
 	}

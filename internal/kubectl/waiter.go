@@ -203,7 +203,7 @@ func (w *waiter) reached(reading facts.Reading, runs bool) bool {
 	version, awaited := w.written[reading.Source]
 	order, err := resourceversion.CompareResourceVersion(reading.Read, version)
 	isRead := err == nil && order >= 0
-	if !awaited || isRead {
+	if !awaited || isRead || reading.Unreadable {
 		return true
 	}
 	recorded := reading.Read != "" && !reading.WrittenAt.After(reading.ReadAt)

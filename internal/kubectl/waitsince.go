@@ -7,6 +7,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/stored"
 )
 
@@ -33,6 +34,9 @@ func (w *waiter) checkSince(gathered *assess.Facts) (result sinceResult) {
 		return w.checkMounts(gathered, result)
 	case !result.changed:
 		result.pending = "no source that KICK follows has changed since " + utc(w.since)
+		if len(w.awaited.Unreadable) > 0 {
+			result.pending += "; " + policy.SecretsNotFollowed
+		}
 	}
 	return result
 }

@@ -18,6 +18,7 @@ var effects = map[string]struct{ values, upon string }{
 	"namespaceOverride":                      {values: `namespaceOverride: other`},
 	"commonLabels":                           {values: `commonLabels: {cost: low}`},
 	"watchNamespaces":                        {values: `watchNamespaces: [shop]`},
+	"followSecrets":                          {values: `followSecrets: false`},
 	"argoRollouts.enabled":                   {values: `argoRollouts: {enabled: true}`},
 	"secretsStoreCSI.enabled":                {values: `secretsStoreCSI: {enabled: true}`},
 	"replicas":                               {values: `replicas: 3`},

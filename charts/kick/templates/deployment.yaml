@@ -87,6 +87,9 @@ spec:
         {{- with .Values.watchNamespaces }}
         - --watch-namespaces={{ join "," . }}
         {{- end }}
+        {{- if not (include "kick.followsSecrets" .) }}
+        - --follow-secrets=false
+        {{- end }}
         - --leader-elect={{ .Values.leaderElection.enabled }}
         - --replicas={{ int .Values.replicas }}
         {{- with .Values.requestTTL }}

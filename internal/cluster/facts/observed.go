@@ -24,6 +24,10 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 		return err
 	}
 	for _, reference := range g.Facts.References {
+		if g.Facts.Scope.CannotRead(reference.Kind) {
+			g.Facts.Unreadable = append(g.Facts.Unreadable, reference.String())
+			continue
+		}
 		key := source.Key{Namespace: g.Workload.Key.Namespace, Source: reference.Source}
 		switch metadata, err := g.Scopes.Sources.Metadata(ctx, key); {
 		case apierrors.IsForbidden(err) && g.Scopes.Unseen != nil:

@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -49,13 +50,24 @@ func (s *Scopes) Policies(ctx context.Context, namespace string) ([]policy.Polic
 	if err != nil {
 		return nil, err
 	}
-	policies := make([]policy.Policy, 0, len(stored))
+	policies, withoutSecrets := make([]policy.Policy, 0, len(stored)), s.LacksSecrets(stored)
 	for _, object := range stored {
 		if parsed := Parsed(object); !parsed.Cluster || parsed.SelectsNamespace(own) {
+			parsed.WithoutSecrets = withoutSecrets
 			policies = append(policies, parsed)
 		}
 	}
 	return policies, nil
+}
+
+// LacksSecrets reports whether KICK runs without Secrets. The status of the policies tells a caller that cannot read KICK's flags.
+func (s *Scopes) LacksSecrets(stored []v1alpha1.Policy) bool {
+	if !s.SettingsUnknown {
+		return s.WithoutSecrets
+	}
+	return slices.ContainsFunc(stored, func(p v1alpha1.Policy) bool {
+		return meta.IsStatusConditionFalse(p.State().Conditions, v1alpha1.ConditionSecretsFollowed)
+	})
 }
 
 // Stored returns the KickPolicies of a namespace, or of all, and then every ClusterKickPolicy. They must not be modified.

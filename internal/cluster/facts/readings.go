@@ -19,6 +19,8 @@ type Reading struct {
 	Source deps.Source `json:"source"`
 	// Missing is true if the workload requires the source, and it does not exist. The other fields are empty then.
 	Missing bool `json:"missing,omitempty"`
+	// Unreadable is true if KICK has no permission on sources of this kind. The other fields are empty then.
+	Unreadable bool `json:"unreadable,omitempty"`
 	// Written is the present version of the source. Read is the version in the ledger, empty without a record.
 	Written string `json:"written"`
 	Read    string `json:"read,omitempty"`
@@ -42,10 +44,10 @@ type Reading struct {
 	FoundAt time.Time `json:"foundAt,omitzero"`
 }
 
-// Readings returns the readings of the sources that count for a workload, and of the required ones that are missing.
+// Readings returns the readings of the sources that count for a workload, and of those that are unreadable, or required and missing.
 func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading, error) {
 	scope, err := s.Of(ctx, w)
-	if err != nil {
+	if err != nil || !scope.Managed() {
 		return nil, err
 	}
 	references, err := s.References(ctx, w, scope)
@@ -54,6 +56,10 @@ func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading,
 	}
 	var readings []Reading
 	for _, reference := range references {
+		if scope.CannotRead(reference.Kind) {
+			readings = append(readings, Reading{Source: reference.Source, Unreadable: true})
+			continue
+		}
 		key := source.Key{Namespace: w.Key.Namespace, Source: reference.Source}
 		metadata, err := s.Sources.Metadata(ctx, key)
 		if err != nil {
@@ -92,6 +98,9 @@ func ReadingOf(
 
 // addTo notes the change of a source, if one concerns the workload.
 func (r Reading) addTo(observed *assess.Observed) {
+	if r.Unreadable {
+		observed.Unreadable = append(observed.Unreadable, r.Source.String())
+	}
 	if r.ChangedAt.IsZero() {
 		return
 	}

@@ -13,13 +13,17 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-// AnySource is the name under which Unseen hears that the sources of a kind may not be listed.
+// AnySource stands for the names that a pattern may match, if the sources of a kind may not be listed.
 const AnySource = "*"
 
 // References resolves the sources of a workload: those that it consumes or declares, and those that the honoured annotations name.
 func (s *Scopes) References(ctx context.Context, w *workload.Workload, scope policy.Scope) ([]deps.Reference, error) {
 	listed, open := scope.Listed()
 	for _, kind := range open {
+		if scope.CannotRead(kind) {
+			listed = append(listed, deps.Source{Kind: kind, Name: AnySource})
+			continue
+		}
 		all, err := s.Sources.InNamespace(ctx, w.Key.Namespace, kind)
 		if apierrors.IsForbidden(err) && s.Unseen != nil {
 			s.Unseen(source.Key{Namespace: w.Key.Namespace, Source: deps.Source{Kind: kind, Name: AnySource}}, err)

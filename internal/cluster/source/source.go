@@ -112,6 +112,13 @@ type Reader struct {
 	Cache client.Reader
 	// Live reads from the API server.
 	Live client.Reader
+	// SecretsOnlyIn is the only namespace whose Secrets the cache holds, empty for no such limit.
+	SecretsOnlyIn string
+}
+
+// Hidden reports whether a source is a Secret that the cache cannot hold. Metadata finds no such source, even if it exists.
+func (r *Reader) Hidden(key Key) bool {
+	return key.Kind == v1alpha1.Secret && r.SecretsOnlyIn != "" && key.Namespace != r.SecretsOnlyIn
 }
 
 // Metadata returns the metadata of a source from the cache, nil if it does not exist.

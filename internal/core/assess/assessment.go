@@ -194,7 +194,7 @@ func withoutChanges(s *subject) Assessment {
 	switch {
 	case len(s.facts.Unobserved) > 0:
 		return s.is(Unread)
-	case len(s.Adoption.Trusted) > 0:
+	case len(s.Adoption.Trusted) > 0, len(s.facts.Unreadable) > 0:
 		return upToDate(s, nil, NoRestartNeeded)
 	default:
 		return s.is(Sourceless)

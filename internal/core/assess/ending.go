@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
 )
@@ -58,13 +59,15 @@ type Exceptions struct {
 	Reborn []deps.Source
 	// Doubts say what could go unnoticed: a rotation by the Secrets Store CSI driver, or the Pods on the other side of a workloadRef.
 	Doubts []string
+	// Unreadable names the Secrets that KICK may not read. Any Pod may have an old value of them.
+	Unreadable []string
 	// Unready are the Pods that are not ready, through no fault of the restart. None of them is old.
 	Unready []string
 }
 
 // Any reports whether some Pod may run with old content.
 func (e Exceptions) Any() bool {
-	return e.Partition || len(e.SilentNodes)+len(e.Overdue)+len(e.Reborn)+len(e.Doubts) > 0
+	return e.Partition || len(e.SilentNodes)+len(e.Overdue)+len(e.Reborn)+len(e.Doubts)+len(e.Unreadable) > 0
 }
 
 // Caveat says why no Pod provably has the recreated sources, empty if there is none.
@@ -85,10 +88,18 @@ func (a Assessment) Sentence() string {
 	if a.TemplateUsedElsewhere {
 		return templateUse(a.subject)
 	}
-	if pods := a.Except.Unready; len(pods) > 0 {
-		return a.claim() + "; Pods that were down before the restart or were added since are not ready: " + words.Some(pods)
+	sentence := a.claim()
+	if secrets := a.Except.Unreadable; len(secrets) > 0 {
+		unverified := policy.SecretsNotFollowed + ", so it cannot verify " + words.Some(secrets)
+		if len(a.Changes)+len(a.Adoption.Trusted) == 0 && !a.Ending.Restarted() {
+			return unverified
+		}
+		sentence = "apart from Secrets, " + sentence + "; " + unverified
 	}
-	return a.claim()
+	if pods := a.Except.Unready; len(pods) > 0 {
+		sentence += "; Pods that were down before the restart or were added since are not ready: " + words.Some(pods)
+	}
+	return sentence
 }
 
 func (a Assessment) claim() string {

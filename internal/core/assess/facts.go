@@ -138,6 +138,8 @@ type Observed struct {
 	Unread []string
 	// Unobserved names the sources that KICK has yet to read for the first time.
 	Unobserved []string
+	// Unreadable names the Secrets of the workload, if KICK runs without permission on Secrets.
+	Unreadable []string
 }
 
 // ToRead says which sources KICK has to read before its decision is final, empty for none.

@@ -83,7 +83,7 @@ func withLeftovers(a Assessment, changes freshness.Changes, ending Ending) Asses
 	s := a.subject
 	lines := s.results.Of(changes)
 	a.Ending, a.Except = ending, Exceptions{
-		Reborn: s.facts.Reborn, SilentNodes: s.silentNodes, Unready: s.unready,
+		Reborn: s.facts.Reborn, SilentNodes: s.silentNodes, Unready: s.unready, Unreadable: s.facts.Unreadable,
 		Doubts:    slices.Concat(csi.Doubts(s.facts.Mounts), templateDoubts(s), referencedDoubts(s)),
 		Partition: s.Rollout.Partial && len(lines.NotInPods()) > 0,
 	}

@@ -53,7 +53,7 @@ func (r Review) verdictWithoutStalePods(excluded []deps.Source) Verdict {
 		return Verdict{OutcomeStale, staying + "old ones are still shutting down: " + strings.Join(r.Leaving.Pods, ", ")}
 	case len(r.Except.Overdue) > 0:
 		return Verdict{OutcomeStale, staying + "it is not known whether old ones still run: " + strings.Join(r.Except.Overdue, ", ")}
-	case len(r.Changes) == 0:
+	case len(r.Changes) == 0 && len(r.Except.Unreadable) == 0:
 		return Verdict{OutcomeFresh, r.Sentence()}
 	case r.Except.Any():
 		return Verdict{OutcomeUndecided, r.Sentence()}

@@ -3,7 +3,9 @@ package gate
 import (
 	"fmt"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/helm"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // release blocks a workload until Helm has applied its manifests, and a change that belongs to a revision that has failed. The old
@@ -29,6 +31,8 @@ func whyReleaseAllows(input Input) string {
 	switch {
 	case release.Name == "":
 		return notApplicable
+	case input.Scope.CannotRead(v1alpha1.Secret):
+		return policy.SecretsNotFollowed + ", so it waits only for a release that Helm stores in ConfigMaps"
 	case release.Unseen:
 		return "the request shows no wait for the release " + release.String()
 	case newest.Number == 0:

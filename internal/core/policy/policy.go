@@ -63,6 +63,8 @@ type Policy struct {
 	AcceptsDowntime bool
 	// FollowsCSI is true if rotations by the Secrets Store CSI driver count.
 	FollowsCSI bool
+	// WithoutSecrets is true if KICK may not read Secrets. It is a setting of the installation, so Parse leaves it false.
+	WithoutSecrets bool
 	// Expiry is how long before the end of a running certificate its renewal passes the schedule, zero for never.
 	Expiry time.Duration
 	// Guard says what becomes of restarts that bypass KICK.

@@ -13,6 +13,9 @@ import (
 // IgnoreLabel on a source, with the value "true", keeps its changes from counting, whatever the policies say.
 const IgnoreLabel = "kick.dev/ignore"
 
+// SecretsNotFollowed is how every message names the mode without Secrets.
+const SecretsNotFollowed = "KICK does not follow Secrets (the chart value followSecrets is false)"
+
 // ask is what the annotations of a workload ask of one honoured tool.
 type ask struct {
 	tool v1alpha1.Tool
@@ -38,7 +41,7 @@ type Omission int
 
 // The omissions. A later one is closer to counting.
 const (
-	// Unselected: the policy's dependencySelector does not select the source, or the policy follows no sources.
+	// Unselected: the policy's dependencySelector does not select the source, or the policy follows no sources of its kind.
 	Unselected Omission = iota
 	// Labelled: the source has the IgnoreLabel.
 	Labelled
@@ -55,11 +58,25 @@ const (
 // AdmitsSource reports whether changes of a source count for a policy that For has returned.
 func (p Policy) AdmitsSource(source Source) bool { return p.omission(source) == Admitted }
 
+// follows reports whether sources of a kind can count for the policy.
+func (p Policy) follows(kind v1alpha1.SourceKind) bool {
+	return !p.OnlyRestrains && !p.cannotRead(kind)
+}
+
+func (p Policy) cannotRead(kind v1alpha1.SourceKind) bool {
+	return p.WithoutSecrets && kind == v1alpha1.Secret
+}
+
+// CannotRead reports whether KICK knows nothing of the sources of a kind, not even whether they exist.
+func (s Scope) CannotRead(kind v1alpha1.SourceKind) bool {
+	return s.any(func(p Policy) bool { return p.cannotRead(kind) })
+}
+
 func (p Policy) omission(source Source) Omission {
 	switch {
 	case source.Labels[IgnoreLabel] == "true":
 		return Labelled
-	case p.OnlyRestrains || !p.dependencies.Matches(source.Labels):
+	case !p.follows(source.Kind) || !p.dependencies.Matches(source.Labels):
 		return Unselected
 	}
 	omission := Unasked

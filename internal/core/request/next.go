@@ -180,6 +180,8 @@ func (d decision) endWell() Step {
 	phase, reason := v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh
 	if d.Ending.Restarted() {
 		phase, reason = v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded
+	} else if len(d.Except.Unreadable) > 0 {
+		reason = v1alpha1.ReasonSecretsNotFollowed
 	}
 	step := d.end(phase, reason, d.Sentence())
 	step.Caveat = d.Except.Caveat()

@@ -15,6 +15,7 @@ import (
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/kick-dev/kick/config"
+	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 // permission is something that KICK has to be allowed. Without a namespace, KICK needs it wherever it works.
@@ -42,6 +43,9 @@ func (e *examination) needed() (all []permission) {
 			namespace = e.Namespace
 		}
 		all = append(all, permissionsOf(namespace, role.Rules...)...)
+	}
+	if e.manager.WithoutSecrets() {
+		all = slices.DeleteFunc(all, func(p permission) bool { return p.Resource == "secrets" && p.Namespace != e.Namespace })
 	}
 	if e.manager.Watched() != nil {
 		clusterWide := []string{"clusterkickpolicies", "namespaces", "nodes"} // No Role can grant them.
@@ -75,6 +79,10 @@ func checkRights(ctx context.Context, e *examination) {
 	if e.manager == nil {
 		e.found(Unseen, "", "without its Deployment the account of KICK is not known")
 		return
+	}
+	if e.manager.WithoutSecrets() {
+		e.found(OK, "after you change a Secret, run kubectl kick restart for its workloads",
+			"%s: it restarts nothing for them, sends no notifications, and does not see Helm's releases in Secrets", policy.SecretsNotFollowed)
 	}
 	if needed := e.needed(); e.grants(ctx, needed, "", rolesRemedy) {
 		e.ok("%s has the %d rights it needs", e.account(), len(needed))

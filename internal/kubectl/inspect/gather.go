@@ -163,7 +163,7 @@ func (r *factReader) noteMissingLedger(gathered assess.Facts, fromRequest int) (
 	case r.HasLedger() || r.previews() || !gathered.Scope.Managed():
 	case fromRequest > 0:
 		r.note("without the ledger, the change times come from the request of the workload")
-	case len(gathered.References) > 0:
+	case len(gathered.References) > len(gathered.Unreadable):
 		r.note("without the ledger, the change times are unknown and the Pods cannot be judged")
 		return true
 	}

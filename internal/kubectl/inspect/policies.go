@@ -23,6 +23,7 @@ func Scopes(c *connection.Cluster, installed *installation.Manager) *facts.Scope
 	return &facts.Scopes{
 		Cache: &policyReader{Reader: c.Client, installed: installed}, Sources: &source.Reader{Cache: c.Client, Live: c.Client},
 		Workloads: c.Workloads(), Budgets: budget.Reader{Client: c.Client}, Reserved: c.KickNamespace, Watched: installed.Watched(),
+		WithoutSecrets: installed.WithoutSecrets(), SettingsUnknown: installed == nil,
 	}
 }
 

@@ -47,6 +47,10 @@ func (s *standings) read(ctx context.Context, scopes *facts.Scopes, target *work
 		}
 	}
 	for _, reference := range references {
+		if scope.CannotRead(reference.Kind) {
+			s.bySource[reference.Source] = explain.SourceState{Standing: explain.NotCovered, Detail: policy.SecretsNotFollowed}
+			continue
+		}
 		key := source.Key{Namespace: target.Key.Namespace, Source: reference.Source}
 		metadata, err := scopes.Sources.Metadata(ctx, key)
 		if apierrors.IsForbidden(err) {

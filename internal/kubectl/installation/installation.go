@@ -151,6 +151,9 @@ func (m *Manager) MaxConcurrent() int {
 // WithoutWebhooks reports whether KICK runs without webhooks. Nothing then authorizes an override.
 func (m *Manager) WithoutWebhooks() bool { return m.Argument("webhook") == "false" }
 
+// WithoutSecrets reports whether KICK runs without permission on the Secrets of workloads.
+func (m *Manager) WithoutSecrets() bool { return m.Argument("follow-secrets") == "false" }
+
 // GitOps says where the objects of Argo CD and Flux are.
 func (m *Manager) GitOps() owner.Options {
 	planes := []string{owner.DefaultArgoCDNamespace}

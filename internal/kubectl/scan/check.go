@@ -71,6 +71,9 @@ func (i *inventory) remarks() []string {
 	case i.kickAbsent() && len(i.policies) > 0:
 		notes = append(notes, "No KICK is in namespace "+i.KickNamespace+": if it is elsewhere, add --kick-namespace")
 	}
+	if i.withoutSecrets && i.query.Source.Kind != v1alpha1.ConfigMap {
+		notes = append(notes, policy.SecretsNotFollowed+": it restarts nothing for them, and this check goes by their timestamps")
+	}
 	if i.csiPods > 0 {
 		notes = append(notes, "The CSI volumes of "+words.Count(i.csiPods, "Pod", "Pods")+" are not checked: explain their workloads")
 	}

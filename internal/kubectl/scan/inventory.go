@@ -44,6 +44,8 @@ type inventory struct {
 	// kick is nil if KICK was not found. kickUnseen is true if the user may not look for it.
 	kick       *installation.Manager
 	kickUnseen bool
+	// withoutSecrets is true if KICK does not follow Secrets. The scan still checks them, with the permissions of the user.
+	withoutSecrets bool
 	// ledger is nil if the cluster has none, or the user may not read it.
 	ledger          facts.Records
 	policies        []v1alpha1.Policy
@@ -252,7 +254,7 @@ func (i *inventory) readRequests(ctx context.Context) error {
 func (i *inventory) readPolicies(ctx context.Context) (err error) {
 	scopes := inspect.Scopes(i.Cluster, i.kick)
 	i.policies, err = scopes.Stored(ctx, i.query.Namespace)
-	i.policiesUnseen = inspect.UnseenPolicies(scopes)
+	i.policiesUnseen, i.withoutSecrets = inspect.UnseenPolicies(scopes), scopes.LacksSecrets(i.policies)
 	if err != nil || !slices.ContainsFunc(i.policies, func(p v1alpha1.Policy) bool { return p.GetNamespace() == "" }) {
 		return err
 	}
@@ -271,7 +273,9 @@ func (i *inventory) readPolicies(ctx context.Context) (err error) {
 func (i *inventory) policiesIn() func(string) []policy.Policy {
 	byNamespace := map[string][]policy.Policy{}
 	for _, stored := range i.policies {
-		byNamespace[stored.GetNamespace()] = append(byNamespace[stored.GetNamespace()], facts.Parsed(stored))
+		parsed := facts.Parsed(stored)
+		parsed.WithoutSecrets = i.withoutSecrets
+		byNamespace[stored.GetNamespace()] = append(byNamespace[stored.GetNamespace()], parsed)
 	}
 	return func(namespace string) []policy.Policy {
 		if namespace == i.KickNamespace || !i.kick.Watches(namespace) {
