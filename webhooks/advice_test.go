@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/selection"
 )
@@ -121,5 +122,22 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 				t.Errorf("(-want +got)\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestWithoutSecretsTheTermsAboutSecretsGetAWarning(t *testing.T) {
+	parsed := policy.Policy{
+		Expiry: time.Hour, SharedSources: []deps.Source{{Kind: v1alpha1.ConfigMap, Name: "ca"}, {Kind: v1alpha1.Secret, Name: "db"}},
+	}
+	if got := SpecAdvice(&v1alpha1.KickPolicySpec{}, parsed, noon); len(got) > 0 {
+		t.Errorf("with Secrets: %q", got)
+	}
+	parsed.WithoutSecrets = true
+	want := []string{
+		"spec.schedule.expiry: has no effect on certificates in Secrets, because " + policy.SecretsNotFollowed,
+		"spec.restart.sharedSources: secret/db has no effect, because " + policy.SecretsNotFollowed,
+	}
+	if diff := cmp.Diff(want, SpecAdvice(&v1alpha1.KickPolicySpec{}, parsed, noon)); diff != "" {
+		t.Errorf("(-want +got)\n%s", diff)
 	}
 }

@@ -23,6 +23,11 @@ platform: Auto
 # list, KICK gets Roles in these namespaces and its own, and no cluster-wide rights.
 watchNamespaces: []
 
+# Flag --follow-secrets: restart workloads when their Secrets change. If false, KICK follows only ConfigMaps
+# and gets no permission on Secrets outside its own namespace. It then sends no notifications, and does not
+# wait for Helm releases that are stored in Secrets.
+followSecrets: true
+
 # Flag --replicas: the number of manager Pods. Every replica answers admission requests. Only the leader
 # restarts workloads. More than one replica needs leaderElection.enabled.
 replicas: 2

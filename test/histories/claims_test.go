@@ -28,6 +28,7 @@ func (c *claim) concerns(p *pod) bool {
 
 // claimed checks a request that ends well.
 func (j *judge) claimed(d *decision) {
+	j.namesHidden(d)
 	w, asked := d.w, d.w.wishIn(d.Request)
 	w.claim = &claim{j.c.now, readyOf(&d.Step.Status).Message, j.c.targets(d.view), d.spec.partition}
 	for _, p := range w.pods {

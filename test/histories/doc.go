@@ -53,6 +53,7 @@
 //	word        random histories under cluster policies, which nothing in the namespace lifts; redirects has their guard
 //	together    random histories of workloads that share a canary or a budget
 //	copies      random histories of a Secret that is copied between namespaces, with one canary for all
+//	withoutsecrets  random histories in which followSecrets is switched off and on
 //	deploys     random histories of deploys, typos, renewals and autoscalers under the default policy
 //
 // `make soak-model` runs many more histories. The flags -rapid.checks, -rapid.steps and -rapid.seed set how many, how long and which.

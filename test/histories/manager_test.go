@@ -94,7 +94,7 @@ func (c *cluster) startManager(latency, skew time.Duration) *manager {
 		Decided:  func(d restarts.Decision) { c.judge.decided(m, d) },
 	}, controllers.Options{
 		Namespace: kickNamespace, Sources: m.cache, RequestTTL: c.ttl, HistoryTTL: 3 * c.ttl / 2, Workers: 1, Clock: m.clock,
-		Workloads: workloadCache{m.cache},
+		Workloads: workloadCache{m.cache}, WithoutSecrets: c.withoutSecrets,
 	})
 	for at, object := range c.objects {
 		m.cache[at] = slim(object)

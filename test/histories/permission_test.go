@@ -55,6 +55,9 @@ var removalPauses = []time.Duration{10 * time.Second, 30 * time.Second, 90 * tim
 // missesSource reports whether new Pods of a workload would lack a required source or key, or start on an empty Secret.
 func (c *cluster) missesSource(w *workload) bool {
 	return slices.ContainsFunc(w.uses(), func(u use) bool {
+		if c.hidden(u.source) {
+			return false
+		}
 		present := c.content(u.source)
 		return !present.serves(u) || u.required() && u.source.Kind == v1alpha1.Secret && len(present.data) == 0
 	})

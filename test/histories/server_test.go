@@ -47,6 +47,8 @@ type cluster struct {
 	history   map[deps.Source][]change
 	workloads map[workloadKey]*workload
 	owners    map[workloadKey]reconciling
+	// withoutSecrets is true while KICK is installed with followSecrets: false.
+	withoutSecrets bool
 	// chart is the release of Helm, nil for none.
 	chart *chart
 	// contentAt and stateAt give the content version of a source and the state of a workload for each resourceVersion.

@@ -61,7 +61,7 @@ func (c *cluster) targets(v view) []target {
 	var all []target
 	for _, name := range v.uses.sources() {
 		object, upTo := v.objects[sourceAddress(name)], v.known(name)
-		if object == nil || upTo < 0 || !v.rules.admits(object.GetLabels()) {
+		if object == nil || upTo < 0 || c.hidden(name) || !v.rules.admits(object.GetLabels()) {
 			continue
 		}
 		t := target{source: name, declared: name == v.spec.declared, adoption: v.adoption}

@@ -79,7 +79,7 @@ func (j *judge) permitted(d *decision) {
 		d.object("I5: %s is stamped, and its owner is %+v", d.w.key, j.c.owners[d.w.key])
 	}
 	for _, u := range d.uses {
-		if d.objects[sourceAddress(u.source)] == nil && u.required() {
+		if d.objects[sourceAddress(u.source)] == nil && u.required() && !j.c.hidden(u.source) {
 			d.object("I5: %s is stamped, and new Pods would not start without %s", d.w.key, u.source)
 		}
 	}

@@ -684,7 +684,8 @@ spec:
               conditions:
                 description: |-
                   conditions always holds Ready, Reconciling, Stalled, ScopeExclusive and SelectorsMatch. A policy that has a window with dates
-                  also has ScheduleCurrent. One that asks for Rollouts or follows CSI also has IntegrationsAvailable.
+                  also has ScheduleCurrent. One that asks for Rollouts or follows CSI also has IntegrationsAvailable. SecretsFollowed is
+                  present, and False, while KICK runs without permission on Secrets.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

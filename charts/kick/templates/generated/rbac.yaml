@@ -31,7 +31,6 @@
   - ""
   resources:
   - configmaps
-  - secrets
   verbs:
   - get
   - list
@@ -128,6 +127,16 @@
   verbs:
   - list
   - watch
+{{- if include "kick.followsSecrets" . }}
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - get
+  - list
+  - watch
+{{- end }}
 {{- if (.Values.argoRollouts).enabled }}
 - apiGroups:
   - argoproj.io
@@ -289,6 +298,9 @@ rules:
   - secrets
   verbs:
   - create
+  - get
+  - list
+  - watch
 - apiGroups:
   - coordination.k8s.io
   resources:
