@@ -173,7 +173,7 @@ func New(cluster Cluster, options Options) *Controllers {
 			SigningKey: func() []byte { return store.Key().Secret }, Rollouts: cluster.Rollouts,
 		},
 	}
-	if options.WithoutSecrets {
+	if scopes.WithoutSecrets {
 		scopes.Sources.SecretsOnlyIn = options.Namespace
 	}
 	c := &Controllers{Ledger: store, Flusher: ledger.NewFlusher(store, cluster.Clock)}

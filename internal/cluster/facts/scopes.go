@@ -33,8 +33,7 @@ type Scopes struct {
 	Reserved string
 	// Watched are the namespaces that KICK works in; nil stands for all.
 	Watched []string
-	// WithoutSecrets is true if KICK has no permission on the Secrets of workloads. SettingsUnknown is true for a caller that cannot
-	// read KICK's flags.
+	// WithoutSecrets is true if KICK has no permission on Secrets, and SettingsUnknown if the caller cannot read KICK's flags.
 	WithoutSecrets, SettingsUnknown bool
 	// Unseen is called when reading a source's metadata is forbidden. It returns a substitute record, nil for none. Without Unseen
 	// the refusal is an error.

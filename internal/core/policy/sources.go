@@ -60,23 +60,19 @@ func (p Policy) AdmitsSource(source Source) bool { return p.omission(source) == 
 
 // follows reports whether sources of a kind can count for the policy.
 func (p Policy) follows(kind v1alpha1.SourceKind) bool {
-	return !p.OnlyRestrains && !p.cannotRead(kind)
-}
-
-func (p Policy) cannotRead(kind v1alpha1.SourceKind) bool {
-	return p.WithoutSecrets && kind == v1alpha1.Secret
+	return kind != v1alpha1.Secret || !p.WithoutSecrets
 }
 
 // CannotRead reports whether KICK knows nothing of the sources of a kind, not even whether they exist.
 func (s Scope) CannotRead(kind v1alpha1.SourceKind) bool {
-	return s.any(func(p Policy) bool { return p.cannotRead(kind) })
+	return kind == v1alpha1.Secret && s.any(func(p Policy) bool { return p.WithoutSecrets })
 }
 
 func (p Policy) omission(source Source) Omission {
 	switch {
 	case source.Labels[IgnoreLabel] == "true":
 		return Labelled
-	case !p.follows(source.Kind) || !p.dependencies.Matches(source.Labels):
+	case p.OnlyRestrains || !p.follows(source.Kind) || !p.dependencies.Matches(source.Labels):
 		return Unselected
 	}
 	omission := Unasked
