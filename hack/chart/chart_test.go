@@ -110,17 +110,19 @@ const wantRBAC = header + `{{- define "kick.gitOpsRules" -}}
 {{- end }}
 {{- define "kick.watchedRules" -}}
 - apiGroups:
-  - ""
-  resources:
-  - secrets
-  verbs:
-  - get
-- apiGroups:
   - authorization.k8s.io
   resources:
   - localsubjectaccessreviews
   verbs:
   - create
+{{- if include "kick.followsSecrets" . }}
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - get
+{{- end }}
 {{- if (.Values.argoRollouts).enabled }}
 - apiGroups:
   - argoproj.io

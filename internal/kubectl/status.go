@@ -89,9 +89,11 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		s.remark("%s", nothingFound(s.Namespace, options, arguments))
 	}
 	remarkOnFailures(s.console, list.Items, options, arguments)
-	scopes := inspect.Scopes(s.Cluster, nil)
-	if policies, _ := scopes.Stored(ctx, string(s.In(options.everywhere))); scopes.LacksSecrets(policies) { // A failure costs only the remark.
-		s.remark("%s, so their changes do not show here.", policy.SecretsNotFollowed)
+	if len(found) == 0 || options.ended || len(arguments) > 0 { // A table of waits calls nothing up to date, and costs one list.
+		scopes := inspect.Scopes(s.Cluster, nil)
+		if policies, _ := scopes.Stored(ctx, string(s.In(options.everywhere))); scopes.LacksSecrets(policies) {
+			s.remark("%s, so their changes do not show here.", policy.SecretsNotFollowed)
+		}
 	}
 	if !options.watch {
 		return nil

@@ -80,9 +80,10 @@ var requestStates = map[state]status.Status{
 
 	{v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded}: status.CurrentStatus,
 
-	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh}: status.CurrentStatus,
-	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonWithdrawn}:    status.CurrentStatus,
-	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged}:   status.CurrentStatus,
+	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh}:       status.CurrentStatus,
+	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonSecretsNotFollowed}: status.CurrentStatus,
+	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonWithdrawn}:          status.CurrentStatus,
+	{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged}:         status.CurrentStatus,
 
 	{v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutBlocked}: status.FailedStatus,
 	{v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked}:         status.FailedStatus,

@@ -82,3 +82,4 @@ groups:
       description: kubectl get kicknotifications -A shows the notifications and the reasons.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kicknotificationsnotdelivered
 
+
