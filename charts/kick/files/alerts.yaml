@@ -81,5 +81,3 @@ groups:
       summary: "{{ $value }} messages of KickNotifications are not delivered."
       description: kubectl get kicknotifications -A shows the notifications and the reasons.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kicknotificationsnotdelivered
-
-
