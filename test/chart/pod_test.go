@@ -102,7 +102,8 @@ func TestEveryFlagOfTheManagerHasAValue(t *testing.T) {
 	args := deployment(t, `{watchNamespaces: [shop], gitOps: {argoCDLocalDestinations: [x]},
 		notifications: {allowedHosts: [x], allowedSecrets: [x/y]}, tracing: {endpoint: "http://x"},
 		webhook: {guard: {exemptUsers: [x], exemptGroups: [x]}}}`).Spec.Template.Spec.Containers[0].Args
-	args = append(args, deployment(t, `{certManager: {use: Never}, requestTTL: 1h, historyTTL: 2h, followSecrets: false}`).Spec.Template.Spec.Containers[0].Args...)
+	args = append(args, deployment(t, `{certManager: {use: Never}, requestTTL: 1h, historyTTL: 2h,
+		followSecrets: false}`).Spec.Template.Spec.Containers[0].Args...)
 	for _, flag := range managerFlags(t) {
 		set := slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--"+flag+"=") })
 		if !set && !slices.Contains(without, flag) {

@@ -41,11 +41,9 @@ type inventory struct {
 	query Query
 	now   time.Time
 
-	// kick is nil if KICK was not found. kickUnseen is true if the user may not look for it.
-	kick       *installation.Manager
-	kickUnseen bool
-	// withoutSecrets is true if KICK does not follow Secrets. The scan still checks them, with the permissions of the user.
-	withoutSecrets bool
+	// kick is nil if KICK was not found. kickUnseen is true if the user may not look for it, withoutSecrets if it follows no Secrets.
+	kick                       *installation.Manager
+	kickUnseen, withoutSecrets bool
 	// ledger is nil if the cluster has none, or the user may not read it.
 	ledger          facts.Records
 	policies        []v1alpha1.Policy
