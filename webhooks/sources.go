@@ -60,7 +60,7 @@ func (t *sourcesTeller) readings(ctx context.Context, key workload.Key) ([]byte,
 	live, scopes := t.scopes.Workloads.Live, *t.scopes
 	scopes.Cache, scopes.Records = live, records
 	unreadable := func(reference deps.Reference) bool { return scopes.WithoutSecrets && reference.Kind == v1alpha1.Secret }
-	scopes.Sources = (&source.Snapshots{Live: live}).Of(ctx, key.Namespace, slices.DeleteFunc(slices.Clone(target.References()), unreadable))
+	scopes.Sources = (&source.Snapshots{Live: live}).Of(ctx, key.Namespace, slices.DeleteFunc(target.References(), unreadable))
 	readings, err := scopes.Readings(ctx, target)
 	if err != nil {
 		return nil, err

@@ -44,7 +44,7 @@ func TestRandomHistoriesWithoutSecrets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMachine(t)
 		toggle := func(*rapid.T) func() { return func() { m.c.followSecrets(m.c.withoutSecrets) } }
-		actions := append(m.events(), m.wait, m.wait, m.policy, m.ask, m.declare, m.forgetRequest, toggle)
+		actions := append(m.events(), m.wait, m.policy, m.ask, m.declare, m.forgetRequest, toggle)
 		for range 40 {
 			oneOf(t, "action", actions...)(t)()
 			m.c.pass(millis(t, "pause", 0, 7, 450, 1300, 7000, 45000))

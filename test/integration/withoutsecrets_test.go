@@ -13,13 +13,13 @@ import (
 	"github.com/kick-dev/kick/test/testbed"
 )
 
-// refusalsOfKick lists the requests of KICK's account that the API server has forbidden since a mark.
+// refusalsOfKick lists the forbidden requests of the manager for Secrets since a mark. Dry runs by the doctor in its name do not count.
 func refusalsOfKick(since testbed.AuditMark) []testbed.AuditEvent {
 	GinkgoHelper()
 	events, err := bed.Audit().Events(testbed.AuditFilter{
 		User: "system:serviceaccount:" + kickNamespace + ":" + release, From: since,
 		Match: func(event testbed.AuditEvent) bool {
-			return event.Code == http.StatusForbidden && event.Resource == "secrets"
+			return event.Code == http.StatusForbidden && event.Resource == "secrets" && event.Impersonator == ""
 		},
 	})
 	Expect(err).NotTo(HaveOccurred())

@@ -82,7 +82,7 @@ func checkRights(ctx context.Context, e *examination) {
 	}
 	if e.manager.WithoutSecrets() {
 		e.found(OK, "after you change a Secret, run kubectl kick restart for its workloads",
-			"%s: it restarts nothing for them, sends no notifications, and does not see Helm's releases in Secrets", policy.SecretsNotFollowed)
+			"%s: it restarts nothing for them, sends no notifications, and misses Helm releases in Secrets", policy.SecretsNotFollowed)
 	}
 	if needed := e.needed(); e.grants(ctx, needed, "", rolesRemedy) {
 		e.ok("%s has the %d rights it needs", e.account(), len(needed))
