@@ -70,7 +70,7 @@ func TestTheChartHasTheDefaultsOfTheFlags(t *testing.T) {
 	var chart struct {
 		Workers, MaxConcurrentRestarts int
 		KubeAPI                        struct{ QPS, Burst float64 }
-		Metrics, Health, Webhook       struct{ Port int }
+		Metrics, Health                struct{ Port int }
 	}
 	if err := yaml.Unmarshal(text, &chart); err != nil {
 		t.Fatal(err)
@@ -86,11 +86,18 @@ func TestTheChartHasTheDefaultsOfTheFlags(t *testing.T) {
 		"kubeAPI.burst":         {int(chart.KubeAPI.Burst), o.kubeAPIBurst},
 		"metrics.port":          {fmt.Sprint(":", chart.Metrics.Port), o.metricsAddress},
 		"health.port":           {fmt.Sprint(":", chart.Health.Port), o.probeAddress},
-		"webhook.port":          {chart.Webhook.Port, o.webhookPort},
 	} {
 		if tc.chart != tc.flag {
 			t.Errorf("%s is %v in the chart, and the flag's default is %v", name, tc.chart, tc.flag)
 		}
+	}
+	// The default of webhook.port depends on the platform, so only the rendered chart has a number.
+	rendered, err := os.ReadFile("../../config/manager/kick.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if argument := fmt.Sprintf("--webhook-port=%d\n", o.webhookPort); !strings.Contains(string(rendered), argument) {
+		t.Errorf("the rendered chart lacks the flag's default, %s", argument)
 	}
 }
 
