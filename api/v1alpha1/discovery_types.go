@@ -35,6 +35,22 @@ type Discovery struct {
 	// +kubebuilder:validation:MaxItems=2
 	Honor []Tool `json:"honor,omitempty"`
 
+	// reloader repeats the flags with which Reloader ran. It needs Reloader in honor.
+	//
+	// +optional
+	Reloader *ReloaderSettings `json:"reloader,omitempty"`
+
+	// sourceKinds lists the kinds of sources whose changes count. The default is Secret and ConfigMap. It does not affect secretsStoreCSI.
+	//
+	// Example: [ConfigMap]
+	//
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=2
+	// +kubebuilder:validation:items:Enum=Secret;ConfigMap
+	SourceKinds []SourceKind `json:"sourceKinds,omitempty"`
+
 	// dependencySelector narrows the Secrets and ConfigMaps whose changes count, by the labels of the Secret or
 	// ConfigMap. Without it every source that a selected workload consumes counts.
 	//
@@ -63,6 +79,28 @@ type Discovery struct {
 	// +optional
 	SecretsStoreCSI SourcesMode `json:"secretsStoreCSI,omitempty"`
 }
+
+// ReloaderSettings are the flags of Reloader that change how it reads annotations.
+type ReloaderSettings struct {
+	// autoReloadAll also manages the workloads without annotations, as --auto-reload-all does. A workload opts out with
+	// reloader.stakater.com/auto: "false".
+	//
+	// +optional
+	AutoReloadAll bool `json:"autoReloadAll,omitempty"`
+
+	// annotations maps the usual name of an annotation to the name that replaces it. The usual name then has no effect.
+	//
+	// Example: {reloader.stakater.com/auto: example.com/auto}
+	//
+	// +optional
+	// +kubebuilder:validation:MaxProperties=16
+	Annotations map[string]AnnotationName `json:"annotations,omitempty"`
+}
+
+// AnnotationName is the key of an annotation.
+//
+// +kubebuilder:validation:MaxLength=317
+type AnnotationName string
 
 // Granularity says which changes of a source count.
 //

@@ -201,6 +201,27 @@ spec:
                     minItems: 1
                     type: array
                     x-kubernetes-list-type: set
+                  reloader:
+                    description: reloader repeats the flags with which Reloader ran.
+                      It needs Reloader in honor.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          description: AnnotationName is the key of an annotation.
+                          maxLength: 317
+                          type: string
+                        description: |-
+                          annotations maps the usual name of an annotation to the name that replaces it. The usual name then has no effect.
+
+                          Example: {reloader.stakater.com/auto: example.com/auto}
+                        maxProperties: 16
+                        type: object
+                      autoReloadAll:
+                        description: |-
+                          autoReloadAll also manages the workloads without annotations, as --auto-reload-all does. A workload opts out with
+                          reloader.stakater.com/auto: "false".
+                        type: boolean
+                    type: object
                   secretsStoreCSI:
                     description: |-
                       secretsStoreCSI says whether a workload restarts when the Secrets Store CSI driver rotates the files of its Pods. Follow also needs
@@ -209,6 +230,22 @@ spec:
                     - Follow
                     - Ignore
                     type: string
+                  sourceKinds:
+                    description: |-
+                      sourceKinds lists the kinds of sources whose changes count. The default is Secret and ConfigMap. It does not affect secretsStoreCSI.
+
+                      Example: [ConfigMap]
+                    items:
+                      description: SourceKind is a kind of object whose content workloads
+                        consume.
+                      enum:
+                      - Secret
+                      - ConfigMap
+                      type: string
+                    maxItems: 2
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
                   workloadSelector:
                     description: |-
                       workloadSelector selects workloads by their own labels, not by the labels of their Pods. Write {} to select every workload of the
