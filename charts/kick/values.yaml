@@ -121,6 +121,9 @@ gitOps:
   # and https://kubernetes.default.svc.
   argoCDLocalDestinations: []
 
+# Flag --cluster-name: the name of this cluster in the messages of KickNotifications; empty means none.
+clusterName: ""
+
 # Permissions of KickNotifications.
 notifications:
   # Flag --notification-hosts: the hosts that may receive messages; empty means none. hooks.example.com permits

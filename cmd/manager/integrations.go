@@ -13,9 +13,10 @@ import (
 	"github.com/kick-dev/kick/internal/telemetry"
 )
 
-// bindNotifications binds the flags that name the hosts and Secrets that KickNotifications may use.
+// bindNotifications binds the flags that name the cluster in messages, and the hosts and Secrets that KickNotifications may use.
 func (o *options) bindNotifications(flags *flag.FlagSet) {
 	o.notifications.UserAgent = "kick/" + version
+	flags.StringVar(&o.notifications.Cluster, "cluster-name", "", "Name of this cluster in the messages of KickNotifications.")
 	flags.Func("notification-hosts",
 		"Hosts that KickNotifications may send to, separated by commas, such as hooks.example.com, *.example.com or "+
 			"https://hooks.example.com:8443; without any, no message is sent. May be given several times.",

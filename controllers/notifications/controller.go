@@ -32,6 +32,8 @@ type Options struct {
 	Hosts notify.Hosts
 	// Secrets may be used without the label that marks them.
 	Secrets map[types.NamespacedName]bool
+	// Cluster names the cluster in each message, empty for no name.
+	Cluster string
 	// UserAgent is the default value of the header User-Agent.
 	UserAgent string
 }

@@ -176,6 +176,7 @@ func (d *delivery) send(ctx context.Context, endpoint notify.Endpoint) error {
 
 // attempt posts an event and notes the receiver's answer.
 func (d *delivery) attempt(ctx context.Context, endpoint notify.Endpoint, event notify.Event) (notify.Outcome, error) {
+	event.Cluster = d.Permitted.Cluster
 	message, err := notify.Compose(event, d.notification.Spec.Format)
 	if err != nil {
 		return notify.Outcome{}, err

@@ -45,6 +45,7 @@ func TestEveryFlagFollowsItsValue(t *testing.T) {
 		"--workers":                   {`workers: 2000000`, "2000000"},
 		"--argocd-namespaces":         {`gitOps: {argoCDNamespaces: [argo-a, argo-b]}`, "argo-a,argo-b"},
 		"--argocd-local-destinations": {`gitOps: {argoCDLocalDestinations: [production]}`, "production"},
+		"--cluster-name":              {`clusterName: "prod: eu #1"`, "prod: eu #1"},
 		"--notification-hosts":        {`notifications: {allowedHosts: [a.test, "http://b.test:*"]}`, "a.test,http://b.test:*"},
 		"--notification-secrets":      {`notifications: {allowedSecrets: [shop/hook]}`, "shop/hook"},
 		"--otlp-traces-endpoint":      {`tracing: {endpoint: "https://otlp.example.com"}`, "https://otlp.example.com"},
@@ -100,7 +101,7 @@ func TestEveryFlagOfTheManagerHasAValue(t *testing.T) {
 	without := []string{"namespace", "pprof-bind-address", "service-account-name", "webhook-cert-dir", "version", "zap-devel",
 		"zap-encoder", "zap-stacktrace-level", "zap-time-encoding", "kubeconfig"}
 	args := deployment(t, `{watchNamespaces: [shop], gitOps: {argoCDLocalDestinations: [x]},
-		notifications: {allowedHosts: [x], allowedSecrets: [x/y]}, tracing: {endpoint: "http://x"},
+		notifications: {allowedHosts: [x], allowedSecrets: [x/y]}, tracing: {endpoint: "http://x"}, clusterName: x,
 		webhook: {guard: {exemptUsers: [x], exemptGroups: [x]}}}`).Spec.Template.Spec.Containers[0].Args
 	args = append(args, deployment(t, `{certManager: {use: Never}, requestTTL: 1h, historyTTL: 2h,
 		followSecrets: false}`).Spec.Template.Spec.Containers[0].Args...)

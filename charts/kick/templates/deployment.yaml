@@ -104,6 +104,9 @@ spec:
         {{- with .Values.gitOps.argoCDLocalDestinations }}
         - --argocd-local-destinations={{ join "," . }}
         {{- end }}
+        {{- with .Values.clusterName }}
+        - {{ printf "--cluster-name=%s" (toString .) | quote }}
+        {{- end }}
         {{- with .Values.notifications.allowedHosts }}
         - --notification-hosts={{ join "," . }}
         {{- end }}

@@ -23,6 +23,8 @@ type Event struct {
 	Type v1alpha1.NotificationEvent `json:"type"`
 	// Time is when it happened.
 	Time metav1.MicroTime `json:"time"`
+	// Cluster is the name that KICK's administrator has given the cluster.
+	Cluster string `json:"cluster,omitempty"`
 	// Namespace of the request and the workload.
 	Namespace string `json:"namespace"`
 	// Notification is set only in a test message, which has no request and no workload.

@@ -57,7 +57,11 @@ func Compose(event Event, format v1alpha1.NotificationFormat) (Message, error) {
 			Data:            event,
 		}
 	case v1alpha1.FormatSlack:
-		content = map[string]string{"text": sentence(event)}
+		text := sentence(event)
+		if event.Cluster != "" {
+			text = "Cluster " + escape.Replace(event.Cluster) + ": " + text
+		}
+		content = map[string]string{"text": text}
 	default:
 	}
 	body, err := json.Marshal(content)

@@ -2,7 +2,9 @@ package notify
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -45,6 +47,27 @@ func TestMessagesByFormat(t *testing.T) {
 		}
 		if diff := cmp.Diff(want.body, body); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", format, diff)
+		}
+	}
+}
+
+func TestEveryFormatNamesTheClusterAsText(t *testing.T) {
+	for _, event := range []Event{*End(request(v1alpha1.PhaseFailed, "R")), Trial(&v1alpha1.KickNotification{}, time.Unix(1, 0))} {
+		event.Cluster = "<!here>"
+		for format, want := range map[v1alpha1.NotificationFormat]string{
+			v1alpha1.FormatJSON: "<!here>", v1alpha1.FormatCloudEvents: "<!here>", v1alpha1.FormatSlack: "Cluster &lt;!here&gt;: ",
+		} {
+			var body struct {
+				Cluster, Text string
+				Data          Event
+			}
+			message, err := Compose(event, format)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := json.Unmarshal(message.Body, &body); err != nil || !strings.HasPrefix(body.Cluster+body.Text+body.Data.Cluster, want) {
+				t.Errorf("%s in %s: %s lacks %q (%v)", event.Type, format, message.Body, want, err)
+			}
 		}
 	}
 }
