@@ -16,8 +16,8 @@ func newDoctor(p *plugin) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Find out what is wrong with KICK in this cluster",
-		Long: "Looks at the CRDs, the manager and its rights, its leader, the webhooks and their certificate, the ledger, the\n" +
-			"GitOps tools, policies, requests and notifications, and names a remedy for each trouble. It changes nothing: where\n" +
+		Long: "Looks at the CRDs, the manager and its permissions, its leader, the webhooks and their certificate, the ledger,\n" +
+			"the GitOps tools, policies, requests and notifications, and names a remedy for each trouble. It changes nothing: where\n" +
 			"it asks the API server what would happen, it asks for a dry run. It exits with 1 if there is a problem.",
 		Args: cobra.NoArgs,
 		RunE: p.withSession(func(ctx context.Context, s *session, _ []string) error {

@@ -150,7 +150,7 @@ func withoutCertManager() {
 		Expect(trustedCAs(ctx)).To(Equal(trusted))
 		Eventually(func(g Gomega) {
 			out, _, _ := kick(ctx, "doctor", "-n", namespace)
-			g.Expect(out).To(And(ContainSubstring("rights it needs"), ContainSubstring("gets answers")))
+			g.Expect(out).To(And(ContainSubstring("permissions it needs"), ContainSubstring("gets answers")))
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(patience*5))
 }

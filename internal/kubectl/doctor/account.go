@@ -61,7 +61,7 @@ func checkAccount(ctx context.Context, e *examination) {
 func (e *examination) asAccount(ctx context.Context) client.Client {
 	const subject = "whether an admission policy restricts KICK's service account"
 	if e.manager == nil {
-		e.found(Unseen, "", "%s: KICK's Deployment is needed to check that", subject)
+		e.found(Unseen, "", "%s: the check needs KICK's Deployment", subject)
 		return nil
 	}
 	// The new client replaces the user of --as, so that user's permission has to be checked first.
@@ -74,7 +74,7 @@ func (e *examination) asAccount(ctx context.Context) client.Client {
 		return nil
 	}
 	if !review.Status.Allowed {
-		e.found(Unseen, "run the doctor as an administrator to have this checked", "%s: you may not impersonate %s", subject, e.account())
+		e.found(Unseen, "run kubectl kick doctor as an administrator", "%s: you may not impersonate %s", subject, e.account())
 		return nil
 	}
 	account, err := e.Impersonate(e.account())

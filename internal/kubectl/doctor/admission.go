@@ -24,7 +24,7 @@ var webhookNames = map[string]string{
 	"guard.kick.dev":       "restarts by others are not refused",
 	"rollback.kick.dev":    "other users can write an earlier restart date",
 	"redirect.kick.dev":    "restarts by others pass under the guard Redirect",
-	"sources.kick.dev":     "kubectl kick wait needs rights to Secrets and to the ledger",
+	"sources.kick.dev":     "kubectl kick wait needs the permission to read Secrets and the ledger",
 }
 
 const webhookRemedy = "helm upgrade --install kick charts/kick, with the values of the installation, brings the registration back"

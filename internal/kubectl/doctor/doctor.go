@@ -111,7 +111,7 @@ func (e *examination) failed(err error, what string) bool {
 	case meta.IsNoMatchError(err):
 		e.found(Unseen, crdRemedy, "%s: the API server does not serve that kind", what)
 	case apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err):
-		e.found(Unseen, "run the doctor as an administrator to have this checked", "%s: you may not look", what)
+		e.found(Unseen, "run kubectl kick doctor as an administrator", "%s: you lack the permission to check this", what)
 	default:
 		e.found(Problem, "find out why the API server answers so, and run the doctor again", "%s: %v", what, err)
 	}

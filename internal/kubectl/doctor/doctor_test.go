@@ -349,7 +349,7 @@ var cases = map[string]struct {
 	}, false, []string{"deployment/web in namespace shop, MissingSource", "kubectl kick explain deployment/web -n shop"}},
 	"little to see": {func(_ *testing.T, h *fakeCluster) {
 		h.hidden = map[string]bool{"deployments": true, "kickledgers": true, "webhooks": true, "secrets": true, "crds": true}
-	}, false, []string{"you may not look", "as an administrator"}},
+	}, false, []string{"you lack the permission", "as an administrator"}},
 }
 
 func TestTheDoctor(t *testing.T) {

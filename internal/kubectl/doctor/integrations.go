@@ -59,7 +59,7 @@ func checkFeature(ctx context.Context, e *examination, f *feature.Feature, askin
 	case !served:
 		e.found(Problem, f.HowToInstall(), "%s: the API server does not serve %s", askedBy, f.Resource.GroupResource())
 	case e.grants(ctx, permissionsOf(metav1.NamespaceAll, f.Rules...), askedBy+": ", f.HowToGrant()):
-		e.ok("%s: served, and KICK has the rights", askedBy)
+		e.ok("%s: served, and KICK has the permissions", askedBy)
 	}
 }
 

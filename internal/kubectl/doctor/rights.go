@@ -74,10 +74,10 @@ func permissionsOf(namespace string, rules ...rbacv1.PolicyRule) (all []permissi
 const rolesRemedy = "helm upgrade --install kick charts/kick, with the values of the installation, brings the roles back; " +
 	"see whether somebody removed a binding"
 
-// checkRights asks the API server whether KICK's service account has the needed rights.
+// checkRights asks the API server whether KICK's service account has the needed permissions.
 func checkRights(ctx context.Context, e *examination) {
 	if e.manager == nil {
-		e.found(Unseen, "", "without its Deployment the account of KICK is not known")
+		e.found(Unseen, "", "the permissions of KICK's service account: the check needs KICK's Deployment")
 		return
 	}
 	if e.manager.WithoutSecrets() {
@@ -85,7 +85,7 @@ func checkRights(ctx context.Context, e *examination) {
 			"%s: it restarts nothing for them, sends no notifications, and misses Helm releases in Secrets", policy.SecretsNotFollowed)
 	}
 	if needed := e.needed(); e.grants(ctx, needed, "", rolesRemedy) {
-		e.ok("%s has the %d rights it needs", e.account(), len(needed))
+		e.ok("%s has the %d permissions it needs", e.account(), len(needed))
 	}
 }
 
@@ -110,7 +110,7 @@ func (e *examination) grants(ctx context.Context, needed []permission, prefix, r
 		}
 		for _, p.Namespace = range where {
 			switch allowed, err := e.may(ctx, p); {
-			case e.failed(err, "the rights of "+e.account()):
+			case e.failed(err, "the permissions of "+e.account()):
 				return false
 			case allowed:
 			case p.Namespace == metav1.NamespaceAll:

@@ -280,3 +280,19 @@ func TestReportsAsJSON(t *testing.T) {
 	}
 	golden.Compare(t, "outside-windows.json", string(encoded)+"\n")
 }
+
+func TestAReasonThatRepeatsThePhaseIsShownOnce(t *testing.T) {
+	report := explain.Report{
+		Request:  &explain.Request{Name: "deployment-web", Phase: "Succeeded", Reason: "Succeeded", Message: "done"},
+		Decision: explain.Decision{Action: explain.ActionNothing, Phase: "Succeeded", Reason: "Succeeded", Message: "done"},
+	}
+	var text strings.Builder
+	if err := report.WriteText(&text); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"deployment-web: Succeeded: done", "nothing to do (Succeeded): done"} {
+		if !strings.Contains(text.String(), want) {
+			t.Errorf("want %q in\n%s", want, &text)
+		}
+	}
+}

@@ -348,7 +348,7 @@ func quoteRequest(object *v1alpha1.KickRequest) string {
 		return ""
 	}
 	said := requestOf(object)
-	return fmt.Sprintf("; the request shows %s, %s: %s", said.Phase, said.Reason, said.Message)
+	return fmt.Sprintf("; the request shows %s: %s", phaseAndReason(said.Phase, said.Reason), said.Message)
 }
 
 func stamp(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.000000Z07:00") }

@@ -60,7 +60,15 @@ func requestLine(request *Request) string {
 	if request.Reason == "" {
 		return request.Name + ": new, KICK has not looked at it yet"
 	}
-	return fmt.Sprintf("%s: %s, %s: %s", request.Name, request.Phase, request.Reason, request.Message)
+	return fmt.Sprintf("%s: %s: %s", request.Name, phaseAndReason(request.Phase, request.Reason), request.Message)
+}
+
+// phaseAndReason leaves out a reason that repeats the phase.
+func phaseAndReason(phase, reason string) string {
+	if phase == reason {
+		return reason
+	}
+	return phase + ", " + reason
 }
 
 func (r Report) writeHistory(w *text.Writer) {
@@ -158,7 +166,7 @@ func (r Report) writeDecision(w *text.Writer) {
 	decision := r.Decision
 	state := ""
 	if decision.Phase != "" {
-		state = fmt.Sprintf(" (%s, %s)", decision.Phase, decision.Reason)
+		state = " (" + phaseAndReason(decision.Phase, decision.Reason) + ")"
 	}
 	w.Line("\nDecision: %s%s: %s", actions[decision.Action], state, decision.Message)
 	if decision.RecheckAt != nil {

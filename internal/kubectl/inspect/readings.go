@@ -47,7 +47,7 @@ func AskForReadings(ctx context.Context, writer client.Writer, target *workload.
 	case apierrors.IsInternalError(err):
 		return nil, fmt.Errorf("%w: %w", ErrNoAnswer, err)
 	case err != nil:
-		return nil, fmt.Errorf("ask KICK about the sources, which takes its restart role: %w", err)
+		return nil, fmt.Errorf("ask KICK for its last read of the Secrets and ConfigMaps: %w", err)
 	case answer == "":
 		return nil, fmt.Errorf("KICK does not work in namespace %s, or lacks the webhook %s; `kubectl kick doctor` looks for the cause",
 			target.Key.Namespace, registration.Sources)

@@ -54,7 +54,10 @@ func (s *standings) read(ctx context.Context, scopes *facts.Scopes, target *work
 		key := source.Key{Namespace: target.Key.Namespace, Source: reference.Source}
 		metadata, err := scopes.Sources.Metadata(ctx, key)
 		if apierrors.IsForbidden(err) {
-			continue // The gatherer calls unseen for this source.
+			if !scope.Managed() { // For a managed workload, the gatherer calls unseen.
+				s.bySource[reference.Source] = s.unmanaged()
+			}
+			continue
 		}
 		if err != nil {
 			return err
@@ -79,10 +82,8 @@ func (s *standings) standing(
 		return explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and is optional"}
 	case metadata.Labels[policy.IgnoreLabel] == "true":
 		return explain.SourceState{Standing: explain.Ignored, Detail: "has the label " + policy.IgnoreLabel}
-	case !scope.Managed() && len(s.records.policies.unseen) > 0:
-		return explain.SourceState{Standing: explain.Unseen, Detail: "depends on policies that you may not read"}
 	case !scope.Managed():
-		return explain.SourceState{Standing: explain.NotCovered, Detail: "no policy selects the workload"}
+		return s.unmanaged()
 	}
 	described := source.Described(reference, metadata)
 	state := s.recorded(key, metadata)
@@ -93,6 +94,14 @@ func (s *standings) standing(
 		state.GeneratedBy = owner.Kind + " " + owner.Name
 	}
 	return state
+}
+
+// unmanaged is the state of a source whose workload none of the readable policies selects.
+func (s *standings) unmanaged() explain.SourceState {
+	if len(s.records.policies.unseen) > 0 {
+		return explain.SourceState{Standing: explain.Unseen, Detail: "depends on policies that you may not read"}
+	}
+	return explain.SourceState{Standing: explain.NotCovered, Detail: "no policy selects the workload"}
 }
 
 var omissions = map[policy.Omission]string{

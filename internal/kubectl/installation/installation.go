@@ -132,7 +132,7 @@ func NotWatched(namespace string) error {
 
 // PolicyReaderRemedy says how a user gets to read ClusterKickPolicies. The chart gives roles and Deployment the same prefix.
 func (m *Manager) PolicyReaderRemedy() string {
-	role := "kick-cluster-view (its default name)"
+	role := "kick-cluster-view (its default name), unless KICK is installed with watchNamespaces"
 	if m != nil {
 		role = m.Deployment.Name + "-cluster-view"
 	}

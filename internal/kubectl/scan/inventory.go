@@ -94,7 +94,7 @@ func read(ctx context.Context, cluster *connection.Cluster, query Query) (_ *inv
 	for _, kind := range source.Kinds() {
 		if query.Source.Kind == "" || query.Source.Kind == kind {
 			read := func(ctx context.Context) error { return i.readSources(ctx, kind) }
-			parts = append(parts, part{read, string(kind) + "s: you may not list them, which even their metadata needs", &i.unseen})
+			parts = append(parts, part{read, string(kind) + "s: you may not list them; reading their metadata needs that", &i.unseen})
 		}
 	}
 	failures := make([]error, len(parts))
