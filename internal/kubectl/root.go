@@ -140,8 +140,8 @@ func withRemedy(err error) string {
 	case meta.IsNoMatchError(err) && strings.Contains(message, v1alpha1.GroupVersion.Group):
 		return message + "\nThis cluster does not know KICK's kinds. `kubectl kick doctor` says what is missing."
 	case apierrors.IsForbidden(err) && strings.Contains(message, `in API group "kick.dev"`):
-		return message + "\nAsk an administrator to bind one of KICK's roles in that namespace. By default they are named kick-view (to read)" +
-			" and kick-restart (to wait and restart)."
+		return message + "\nAsk an administrator to bind one of KICK's roles in that namespace." +
+			" By default they are named kick-view (to read) and kick-restart (to wait and restart)."
 	case apierrors.IsForbidden(err):
 		return message + "\ndocs/kubectl-kick.md lists the permissions that each command needs."
 	default:
