@@ -34,6 +34,9 @@ func delivered(input explain.Input, review assess.Review, readings []facts.Readi
 		warnings: input.Warnings, mountsCSI: len(input.Facts.Mounts) > 0, line: review.Sentence(),
 	}
 	for _, reading := range readings {
+		if !reading.Unreadable { // KICK may follow the source by a policy that the user may not read.
+			result.leftOut = slices.DeleteFunc(result.leftOut, func(source deps.Source) bool { return source == reading.Source })
+		}
 		if !result.excepted && lacksOtherKeys(&input.Facts, reading) {
 			result.excepted = true
 			result.line = "KICK follows only the keys that the template reads, and a Pod from before the last change reads others: " +

@@ -64,4 +64,47 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 		expect("ClusterKickPolicies: you may not list", []string{"status"}, []string{"timeline"}, []string{"scan"}, []string{"doctor"},
 			[]string{"preview", "-f", manifest(labelled(namespace, "other"))})
 	}, NodeTimeout(patience*2))
+
+	It("is not told that a workload is fresh while such a policy follows more sources than the user's own", func(ctx SpecContext) {
+		namespace := staged(ctx, newNamespace(ctx), "wider")
+		source, own := secret(namespace, "db", "1"), secret(namespace, "own", "1")
+		own.Labels = map[string]string{"followed": "true"}
+		web := deployment(namespace, "web", envFromSecret("db"), envFromSecret("own"))
+		create(ctx, source)
+		governed(ctx, func(spec *v1alpha1.KickPolicySpec) {
+			spec.Discovery.DependencySelector = &metav1.LabelSelector{MatchLabels: own.Labels}
+		}, own, web)
+		wider := overAll("wider", func(spec *v1alpha1.ClusterKickPolicySpec) {
+			spec.Discovery = &everything(namespace).Spec.Discovery
+			frozen(spec)
+		})
+		imposed(ctx, wider)
+		user := editorWithoutClusterView(ctx, namespace)
+		nextSecond()
+		rewrite(ctx, source, "2")
+		blocked(ctx, v1alpha1.ReasonOutsideSchedule, web)
+
+		out, _, _ := kick(ctx, append([]string{"explain", "deploy/web"}, user...)...)
+		Expect(out).To(And(ContainSubstring("Verdict: Undecided"), Not(ContainSubstring("nothing to do"))))
+
+		By("a user who may read the ledger and KICK's Deployment")
+		reader := metav1.ObjectMeta{Namespace: kickNamespace, Name: "reader-of-" + namespace}
+		create(ctx, &rbacv1.Role{ObjectMeta: reader, Rules: []rbacv1.PolicyRule{
+			{APIGroups: []string{"apps", "kick.dev"}, Resources: []string{"deployments", "kickledgers"}, Verbs: []string{"get", "list"}},
+		}}, &rbacv1.RoleBinding{
+			ObjectMeta: reader, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: reader.Name},
+			Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: "editor-of-" + namespace}},
+		})
+		Eventually(func() string {
+			out, _, _ := kick(ctx, append([]string{"explain", "deploy/web"}, user...)...)
+			return out
+		}).WithContext(ctx).Should(And(ContainSubstring("Verdict: Undecided"), Not(ContainSubstring("without the ledger"))))
+		_, complaints, err := kick(ctx, append([]string{"wait", "deploy/web", "--timeout", "3s"}, user...)...)
+		Expect(err).To(HaveOccurred())
+		Expect(complaints).To(ContainSubstring("timed out"))
+
+		change(ctx, wider, func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Schedule = windows() })
+		Expect(shows(ctx, append([]string{"wait", "deploy/web", "--timeout", patience.String()}, user...)...)).To(
+			And(ContainSubstring("have every change"), Not(ContainSubstring("do not count"))))
+	}, NodeTimeout(patience*2))
 })

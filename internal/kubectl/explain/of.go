@@ -116,7 +116,22 @@ func Of(in Input) Report {
 		r.Sources = append(r.Sources, Source{Name: source.String(), Standing: NotCovered, Detail: detail})
 	}
 	r.Decision = decisionOf(in, explanation)
+	if r.Verdict.Outcome == assess.OutcomeFresh && in.mayFollowMore() {
+		r.Verdict = Verdict{Outcome: Undecided, Text: "the Pods are up to date by the policies that you may read, " +
+			"but another policy may follow further changes"}
+		if r.Decision.Action == ActionNothing {
+			r.Decision = undecidable(in)
+		}
+	}
 	return r
+}
+
+// mayFollowMore reports whether a policy that the user may not read could follow a change that the readable policies leave out.
+func (in Input) mayFollowMore() bool {
+	open := in.Request != nil && !in.Request.Status.Phase.Terminal()
+	uncovered := slices.ContainsFunc(in.LeftOut(), func(source deps.Source) bool { return in.Standings[source].Standing == NotCovered })
+	hinted := open || uncovered
+	return len(in.PoliciesUnseen) > 0 && hinted
 }
 
 // unknown says why the Pods cannot be checked with the user's permissions, empty if they can.

@@ -24,7 +24,8 @@ func (i *Inspector) Readings(ctx context.Context, target *workload.Workload) (re
 	if i.ledger != nil && i.installed != nil {
 		scopes := Scopes(i.cluster, i.installed)
 		scopes.Records, scopes.Sources = i.ledger, i.sources.Of(ctx, target.Key.Namespace, target.References())
-		if readings, err = scopes.Readings(ctx, target); !apierrors.IsForbidden(err) {
+		readings, err = scopes.Readings(ctx, target)
+		if !apierrors.IsForbidden(err) && len(UnseenPolicies(scopes)) == 0 { // An unseen policy may follow further sources.
 			return readings, i.installed.Runs(), err
 		}
 	}

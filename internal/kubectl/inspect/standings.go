@@ -89,6 +89,9 @@ func (s *standings) standing(
 	state := s.recorded(key, metadata)
 	if omission := scope.Omission(described); omission != policy.Admitted {
 		state = explain.SourceState{Standing: explain.NotCovered, Detail: omissions[omission]}
+		if len(s.records.policies.unseen) > 0 {
+			state.Detail += "; a policy that you may not read may follow it"
+		}
 	}
 	if owner := policy.Generator(s.owners, described); owner != nil {
 		state.GeneratedBy = owner.Kind + " " + owner.Name

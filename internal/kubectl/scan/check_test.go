@@ -124,6 +124,10 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"a terminating Pod":             {[]edit{terminating}, "the termination of its old Pods", "kubectl kick wait secret/db -n shop"},
 		"a stalled request":             {[]edit{managed, stalled}, "nothing: KICK's restart is stalled (CanaryFailed)", "kubectl kick explain deployment/web -n shop"},
 		"a key that only the Pod reads": {[]edit{managed, movedKey}, "nothing: KICK follows only the keys that its template reads", "finish the rollout of deployment/web"},
+		"a Secret that no policy can follow, readable or not": {
+			[]edit{managed, func(s *scene) { s.policiesUnseen, s.withoutSecrets = []string{"ClusterKickPolicies"}, true }},
+			"nothing: KICK does not follow Secrets", "kubectl kick restart deployment/web -n shop",
+		},
 		"a Pod past its grace period": {[]edit{func(s *scene) { s.pod.DeletionTimestamp = new(second(500)) }}, "nothing: a Pod is past its grace period",
 			"check the node and the finalizers of pod/web-1"},
 		"Strimzi": {[]edit{ownedBy("core.strimzi.io/v1", "StrimziPodSet", "kafka")}, "nothing: its operator has to be asked",

@@ -54,7 +54,7 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 		return Restart{Summary: "a restart would start a release of " + o.runsAs, Remedy: "delete the Pods of " + o.String()}
 	case o.workload.Rollout().OnDelete:
 		return Restart{Summary: "its update strategy is OnDelete", Remedy: "delete the Pods of " + o.String()}
-	case u.review == nil && len(i.policiesUnseen) > 0 && !i.kickAbsent():
+	case u.review == nil && len(i.policiesUnseen) > 0 && !i.kickAbsent() && !o.scope.CannotRead(u.reference.Kind):
 		summary := "KICK may restart it, by a policy that you may not read"
 		if o.request != nil {
 			summary += " (its KickRequest shows " + cmp.Or(o.request.Status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"

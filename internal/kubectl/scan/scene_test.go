@@ -47,6 +47,9 @@ type scene struct {
 	// others are further workloads, without Pods.
 	others  []client.Object
 	cluster *v1alpha1.ClusterKickPolicy
+	// policiesUnseen and withoutSecrets are those of the inventory.
+	policiesUnseen []string
+	withoutSecrets bool
 }
 
 type edit func(*scene)
@@ -94,7 +97,7 @@ func (s *scene) check() *Report {
 		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: s.query, now: at(1000), kick: s.kick, ledger: s,
 		sources:   map[v1alpha1.SourceKind]metadataByName{v1alpha1.Secret: {}},
 		workloads: []*workload.Workload{w}, setOwners: map[types.UID]*metav1.OwnerReference{"set": new(w.OwnerReference())},
-		requests: map[types.UID]*v1alpha1.KickRequest{}, answers: s.answers,
+		requests: map[types.UID]*v1alpha1.KickRequest{}, answers: s.answers, policiesUnseen: s.policiesUnseen, withoutSecrets: s.withoutSecrets,
 	}
 	for uid, request := range map[types.UID]*v1alpha1.KickRequest{"web": s.request, "other": s.otherRequest} {
 		if request != nil {
