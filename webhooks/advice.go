@@ -27,6 +27,8 @@ type surroundings struct {
 	// policies are the other policies of the namespace, and workloads are all its workloads.
 	policies  []policy.Policy
 	workloads []neighbour
+	// overrides are the warnings about settings that conflict with other policies, from all namespaces.
+	overrides []string
 	// listed is false if the workloads could not be read.
 	listed bool
 }
@@ -58,7 +60,7 @@ func advise(judged v1alpha1.Policy, parsed policy.Policy, around surroundings) [
 		atReservedNamespace(a), // nothing else matters there
 		atSelection(a),         // a typo, or {} written for "nothing"
 		atOverlap(a),           // a change here may not have the effect it would have alone
-		atOverruled(a),         // a term that a cluster policy voids
+		mostOf(a.overrides),    // a setting that another policy voids, or a default that voids one
 		SpecAdvice(a.spec, parsed, a.now),
 		atGitOps(a), // a restart that the tool may undo half way
 	)
@@ -102,18 +104,26 @@ func atSecrets(a advised) (warnings []string) {
 
 var selectorPath = field.NewPath("spec", "discovery", "workloadSelector")
 
-func atSelection(a advised) []string {
-	selector, where := &a.spec.Discovery.WorkloadSelector, "the namespace"
+// atWildcard says what the selector {} selects. It is empty for any other selector.
+func atWildcard(spec *v1alpha1.KickPolicySpec, parsed policy.Policy) string {
+	selector, where := &spec.Discovery.WorkloadSelector, "the namespace"
 	switch {
-	case a.parsed.OnlyRestrains:
-		return nil
-	case a.parsed.Cluster && a.parsed.SelectsNamespace(labels.Set{corev1.LabelMetadataName: metav1.NamespaceSystem}):
+	case len(selector.MatchLabels)+len(selector.MatchExpressions) > 0, parsed.Honors(), parsed.OnlyRestrains:
+		return ""
+	case parsed.Cluster && parsed.SelectsNamespace(labels.Set{corev1.LabelMetadataName: metav1.NamespaceSystem}):
 		where = "the selected namespaces, including kube-system"
-	case a.parsed.Cluster:
+	case parsed.Cluster:
 		where = "the selected namespaces"
 	}
-	if len(selector.MatchLabels)+len(selector.MatchExpressions) == 0 && !a.parsed.Honors() {
-		return []string{fmt.Sprintf("%s: {} selects every %s of %s", selectorPath, kindsOf(&a.spec.Discovery), where)}
+	return fmt.Sprintf("%s: {} selects every %s of %s", selectorPath, kindsOf(&spec.Discovery), where)
+}
+
+func atSelection(a advised) []string {
+	if a.parsed.OnlyRestrains {
+		return nil
+	}
+	if warning := atWildcard(a.spec, a.parsed); warning != "" {
+		return []string{warning}
 	}
 	if !a.listed || a.reserved {
 		return nil
@@ -122,7 +132,7 @@ func atSelection(a advised) []string {
 	for i, workload := range a.workloads {
 		candidates[i] = workload.Candidate
 	}
-	if found := selection.OfWorkloads(selector, candidates); found.Reason != v1alpha1.ReasonMatched {
+	if found := selection.OfWorkloads(&a.spec.Discovery.WorkloadSelector, candidates); found.Reason != v1alpha1.ReasonMatched {
 		return []string{found.Message}
 	}
 	if len(a.selected) == 0 {
@@ -150,6 +160,15 @@ func kindsOf(discovery *v1alpha1.Discovery) (text string) {
 
 // mostOverlaps is how many other policies the warnings name.
 const mostOverlaps = 8
+
+// mostOf sorts warnings, drops repetitions, and counts those beyond mostOverlaps.
+func mostOf(warnings []string) []string {
+	warnings = slices.Compact(slices.Sorted(slices.Values(warnings)))
+	if more := len(warnings) - mostOverlaps; more > 1 {
+		return append(warnings[:mostOverlaps], fmt.Sprintf("spec: %d more settings conflict with other policies", more))
+	}
+	return warnings
+}
 
 func atOverlap(a advised) []string {
 	var advice []string

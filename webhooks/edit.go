@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
+	"regexp"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -64,6 +66,26 @@ func (e *edit) declared() bool {
 	manifest := runtime.RawExtension{Raw: []byte(e.updated.GetAnnotations()[corev1.LastAppliedConfigAnnotation])}
 	applied, err := decodeRestartable(manifest, e.updated.GetKind())
 	return err == nil && ptr.Equal(applied.stamp(e.place), &e.stamp)
+}
+
+var (
+	// undoing matches the field managers that roll a workload back, if they do not apply.
+	undoing = regexp.MustCompile(`^(kubectl|kubectl-rollout|k9s)$`)
+	// comparing matches the field managers that would report a workload without their value as drifted for good.
+	comparing = regexp.MustCompile(`(?i)^(argocd|terraform|hashicorp|pulumi)`)
+)
+
+// reapplies reports whether the writer only repeats a manifest, and can do without its stamp. While a rollout is incomplete, an unknown
+// writer may want the old Pods back.
+func (e *edit) reapplies(complete bool) bool {
+	for _, entry := range e.updated.GetManagedFields() {
+		if fieldsOf(entry).Has(workload.ManagedPath(e.place.Path())) {
+			undoes := entry.Operation == metav1.ManagedFieldsOperationUpdate && undoing.MatchString(entry.Manager)
+			deploys := complete || e.declared() || strings.HasPrefix(entry.Manager, "helm") || entry.Manager == "kubectl-replace"
+			return deploys && !undoes && !comparing.MatchString(entry.Manager)
+		}
+	}
+	return false
 }
 
 // withoutStamp returns the written object with the old stamp and its old owners.

@@ -46,15 +46,14 @@ func TestBothWritersLearnWhatAFreezeRestrains(t *testing.T) {
 	}}
 	for _, plain := range []bool{false, true} {
 		freeze, parsed := freezeUntil("2999", plain)
-		told := strings.Join(SpecAdvice(freeze.Terms(), parsed, noon), "\n") + strings.Join(advise(own, parse(t, own),
-			surroundings{now: noon, policies: []policy.Policy{parsed}, workloads: []neighbour{app("web")}}), "\n")
+		told := strings.Join(SpecAdvice(freeze.Terms(), parsed, noon), "\n") + strings.Join(overridesOfWeb(parse(t, own), parsed), "\n")
 		for text, want := range map[string]bool{
-			"reaches only workloads that another policy selects":                     true,
-			"guard: Enforce, disruptionBudgets: Respect apply at all times":          !plain,
-			"spec.guard: Warn has no effect, because ClusterKickPolicy ice":          !plain,
-			"disruptionBudgets: Ignore has no effect, because ClusterKickPolicy ice": !plain,
-			"helm: Ignore has no effect, because ClusterKickPolicy ice":              !plain,
-			"adoption: Trust has no effect":                                          false,
+			"reaches only workloads that another policy selects":                  true,
+			"guard: Enforce, disruptionBudgets: Respect apply at all times":       !plain,
+			"spec.guard: Warn has no effect where ClusterKickPolicy ice":          !plain,
+			"disruptionBudgets: Ignore has no effect where ClusterKickPolicy ice": !plain,
+			"helm: Ignore has no effect where ClusterKickPolicy ice":              !plain,
+			"adoption: Trust has no effect":                                       false,
 		} {
 			if strings.Contains(told, text) != want {
 				t.Errorf("scheduleOnly %v: want %q to be told: %v\n%s", plain, text, want, told)

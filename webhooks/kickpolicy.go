@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -77,7 +78,10 @@ func (v *policyValidator[P]) ValidateUpdate(ctx context.Context, old, updated P)
 	if faults := ValidateKickPolicy(updated); len(faults) > 0 {
 		return nil, invalid(updated.PolicyKind(), updated.GetName(), addedFaults(ValidateKickPolicy(old), faults))
 	}
-	return Advice(ctx, v.scopes, v.clock, updated, readableByWriter(ctx, v.reviews)), nil
+	before, _ := policy.Parse(old)
+	told := atWildcard(old.Terms(), before) // {} is often meant, so one warning is enough.
+	warnings := Advice(ctx, v.scopes, v.clock, updated, readableByWriter(ctx, v.reviews))
+	return slices.DeleteFunc(warnings, func(warning string) bool { return warning == told }), nil
 }
 
 // ValidateDelete implements admission.Validator. It allows every deletion.

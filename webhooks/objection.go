@@ -8,6 +8,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 // writtenTo names the workload of a write.
@@ -42,6 +43,9 @@ func objection(of verdict) string {
 		return named(of.policy) + " cannot redirect a restartAt in the future. When it is time, run:"
 	case of.place == workload.RestartAt && fromManifest:
 		return named(of.policy) + " decides when this restarts, and this manifest brings a new spec.restartAt. Remove that field, and run:"
+	case of.place == registration.RancherAnnotation && of.effect == deny:
+		return named(of.policy) + " decides when this restarts, and a new " + string(of.place) + " is a restart. " +
+			"Rancher's Redeploy works with guard: Redirect. Or run:"
 	case of.rule == ruleDeclared:
 		return named(of.policy) + " cannot redirect a restartedAt in a manifest. Remove it, and run:"
 	case of.deploy:

@@ -21,6 +21,8 @@ type past struct {
 	history []string
 	// displacedBy is KICK's latest stamp if KICK has overwritten the value on this workload, and empty otherwise.
 	displacedBy string
+	// reapplies is true if the writer of a displaced value can do without it.
+	reapplies bool
 	// issued is true if KICK has stamped some workload with the value. It is looked up only for a write with a new template.
 	issued bool
 }
@@ -43,10 +45,16 @@ func (g *guard) recall(ctx context.Context, request admission.Request, change *e
 		return known, err
 	}
 	known.history, err = g.scopes.Workloads.Inspect(old).Stamps(ctx, string(change.place))
-	if err != nil || change.place != workload.RestartedAt || slices.Contains(known.history, change.stamp) {
+	if err != nil || change.place != workload.RestartedAt {
 		return known, err
 	}
-	if record := displaced.In(old.Object().GetAnnotations()); record.Has(change.stamp) {
+	known.reapplies = change.reapplies(old.Rollout().Complete)
+	record := displaced.In(old.Object().GetAnnotations())
+	mayKeep := known.reapplies && record.By == old.Stamp() && !change.rolls()
+	if slices.Contains(known.history, change.stamp) && !mayKeep {
+		return known, nil
+	}
+	if record.Has(change.stamp) {
 		key, err := g.ledger.Key(ctx)
 		if err != nil {
 			return known, err

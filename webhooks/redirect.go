@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/displaced"
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/request"
@@ -22,7 +23,7 @@ import (
 // redirectPath is where the API server finds the redirector.
 const redirectPath = "/redirect-restarts"
 
-// redirector replaces a foreign stamp by a wish. It refuses nothing: the guard judges the writes that keep their stamp.
+// redirector replaces a foreign stamp by a wish, or by the stamp that displaced it. It refuses nothing: the guard judges the rest.
 type redirector struct {
 	guard *guard
 }
@@ -30,6 +31,9 @@ type redirector struct {
 // Handle implements admission.Handler.
 func (r *redirector) Handle(ctx context.Context, written admission.Request) admission.Response {
 	return r.guard.review(ctx, written, func(decision verdict, change *edit) admission.Response {
+		if decision.effect == keep {
+			return audited(keepStamp(written, change), decision)
+		}
 		if decision.effect != redirect {
 			return admission.Allowed("")
 		}
@@ -43,6 +47,16 @@ func (r *redirector) Handle(ctx context.Context, written admission.Request) admi
 		}
 		return audited(response, decision)
 	})
+}
+
+// keepStamp takes a displaced value out of a write. The record stays for the next deploy, also if the write replaces the annotations.
+func keepStamp(written admission.Request, change *edit) admission.Response {
+	changed, err := change.withoutStamp()
+	if err != nil {
+		return admission.Errored(http.StatusInternalServerError, err)
+	}
+	annotate(changed, displaced.Annotation, change.old.GetAnnotations()[displaced.Annotation])
+	return patched(written, changed)
 }
 
 func (r *redirector) redirect(ctx context.Context, written admission.Request, change *edit) (admission.Response, error) {

@@ -2,6 +2,7 @@ package webhooks
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
+	"github.com/kick-dev/kick/internal/core/displaced"
 	"github.com/kick-dev/kick/internal/core/fingerprint"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/wish"
@@ -115,5 +117,44 @@ func TestARepeatedValueIsNotPromisedARestart(t *testing.T) {
 	want := []string{"this value of " + v1alpha1.RestartedAtAnnotation + " was written before, and asks for no further restart"}
 	if diff := cmp.Diff(want, r.Handle(t.Context(), restart(t)).Warnings); diff != "" {
 		t.Errorf("warnings (-want +got):\n%s", diff)
+	}
+}
+
+func TestAnUnchangedManifestKeepsTheStampOfKICK(t *testing.T) {
+	const own = "2026-08-06T11:00:00.5Z"
+	const fields = `{"f:spec":{"f:template":{"f:metadata":{"f:annotations":{"f:kubectl.kubernetes.io/restartedAt":{}}}}}}`
+	key := make([]byte, fingerprint.KeySize)
+	r := newRedirector(t, replicaSet("web-1", "u-1", "git"),
+		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kick-system", Name: ledger.KeySecret}, Data: map[string][]byte{"key": key}})
+	record, err := displaced.Record{}.With("git").Sign(key, "shop/Deployment/web", own)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, tc := range map[string]struct {
+		manager         string
+		operation       metav1.ManagedFieldsOperationType
+		complete, keeps bool
+	}{
+		"Helm 3":                             {"helm", "Update", false, true},
+		"Helm 4":                             {"helm", "Apply", false, true},
+		"kubectl apply --server-side":        {"kubectl", "Apply", false, true},
+		"kubectl replace":                    {"kubectl-replace", "Update", false, true},
+		"an unknown tool":                    {"tool", "Update", true, true},
+		"an unknown tool during the rollout": {"tool", "Update", false, false},
+		"kubectl rollout undo":               {"kubectl", "Update", true, false},
+		"Argo CD, which would see drift":     {"argocd-controller", "Apply", true, false},
+	} {
+		old, updated := stamped(new(own)), stamped(new("git"))
+		old.Annotations = map[string]string{displaced.Annotation: record}
+		old.Spec.Replicas, updated.Spec.Replicas = new(int32(1)), new(int32(1))
+		if tc.complete {
+			old.Status = appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, ReadyReplicas: 1, AvailableReplicas: 1}
+		}
+		updated.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: tc.manager, Operation: tc.operation, FieldsV1: metav1.NewFieldsV1(fields)}}
+		response := r.Handle(t.Context(), update(t, old, updated))
+		patches := string(encode(t, response.Patches).Raw)
+		if kept := strings.Contains(patches, `"value":"`+own); kept != tc.keeps || strings.Contains(patches, displaced.Annotation) != tc.keeps {
+			t.Errorf("%s: %v, %s", name, response.Result, patches)
+		}
 	}
 }

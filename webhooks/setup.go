@@ -1,5 +1,5 @@
 // Package webhooks holds the admission webhooks. They validate with the core's own parsers, so the core understands every admitted
-// object. They answer on every replica, write nothing, and never import the controllers.
+// object. They answer on every replica, write only events, and never import the controllers.
 package webhooks
 
 import (
@@ -63,6 +63,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 		decoder: admission.NewDecoder(mgr.GetScheme()), scopes: scopes, ledger: stored, clock: options.Clock,
 		account: options.account(), exempt: options.Exempt,
 	}
+	refused := newRefusals(mgr.GetEventRecorder("kick"), options.Clock)
 	for _, hook := range []struct {
 		name, path string
 		handler    admission.Handler
@@ -71,7 +72,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) {
 		{registration.KickRequest, kickRequestPath, admission.WithValidator(mgr.GetScheme(), &kickRequestValidator{
 			workloads: workloads, reviews: mgr.GetClient(), clock: options.Clock, account: options.account(),
 		})},
-		{registration.Guard, guardPath, verdictsOnly{sight: options.Sight, next: restarts}},
+		{registration.Guard, guardPath, verdictsOnly{sight: options.Sight, next: restarts, refused: refused.record}},
 		{registration.Redirect, redirectPath, verdictsOnly{sight: options.Sight, next: &redirector{guard: restarts}}},
 		{registration.Sources, sourcesPath, &sourcesTeller{scopes: scopes, ledger: stored}},
 	} {

@@ -45,21 +45,23 @@ func Advice(ctx context.Context, scopes *facts.Scopes, clock Clock, judged v1alp
 	return warnings
 }
 
-// add adds the workloads of a namespace, and returns them. A cluster policy is meant to overlap with others, so it gets no warning of them.
+// add adds the workloads of a namespace, and returns them. A cluster policy is meant to overlap, so it is warned only of overrides.
 func (s *surroundings) add(
 	ctx context.Context, scopes *facts.Scopes, namespace string, judged policy.Policy,
 ) ([]*workload.Workload, error) {
-	if !judged.Cluster {
-		policies, err := scopes.Policies(ctx, namespace)
-		if err != nil {
-			return nil, err
-		}
-		s.policies = slices.DeleteFunc(policies, func(other policy.Policy) bool { return other.Name == judged.Name })
+	policies, err := scopes.Policies(ctx, namespace)
+	if err != nil {
+		return nil, err
 	}
-	if judged.OnlyRestrains {
-		return nil, nil
+	policies = slices.DeleteFunc(policies, func(other policy.Policy) bool { return other.Name == judged.Name })
+	if !judged.Cluster {
+		s.policies = policies
 	}
 	workloads, err := scopes.Workloads.InNamespace(ctx, namespace)
+	s.overrides = append(s.overrides, overrides(judged, policies, workloads, s.now)...)
+	if judged.OnlyRestrains {
+		return nil, err
+	}
 	for _, w := range workloads {
 		s.workloads = append(s.workloads, neighbour{Candidate: w.Candidate(), described: w.Described()})
 	}

@@ -16,6 +16,8 @@ type verdictsOnly struct {
 	next admission.Handler
 	// sight returns an error while this replica cannot see the cluster.
 	sight func() error
+	// refused, if set, is called for each refusal that the API server gets.
+	refused func(ctx context.Context, request admission.Request, message string)
 }
 
 // writerKey is the context key of the http.ResponseWriter.
@@ -41,6 +43,9 @@ func (v verdictsOnly) Handle(ctx context.Context, request admission.Request) (re
 		if err := v.sight(); err != nil { // Either answer sends people to KICK, which could do nothing for them.
 			response = admission.Errored(http.StatusServiceUnavailable, fmt.Errorf("KICK does not see the cluster: %w", err))
 		}
+	}
+	if v.refused != nil && verdictOf(response) == report.AdmissionDenied {
+		v.refused(ctx, request, response.Result.Message)
 	}
 	judged = verdictOf(response) != report.AdmissionFailed
 	return response

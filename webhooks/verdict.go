@@ -9,6 +9,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/webhooks/registration"
 )
 
 // write is an update of a workload, reduced to what the guard looks at.
@@ -59,7 +60,7 @@ const (
 	ruleDisplaced rule = "Displaced"
 	// ruleCopied: a new template brings a stamp of KICK's along, as when a tool promotes a canary.
 	ruleCopied rule = "Copied"
-	// ruleNewTemplate: under Redirect, the write replaces the Pods even without its stamp.
+	// ruleNewTemplate: the write replaces the Pods even without its stamp.
 	ruleNewTemplate rule = "NewTemplate"
 	// ruleDeclared: under Redirect, a manifest holds the stamp. Without the stamp the workload would differ from its manifest for good.
 	ruleDeclared rule = "Declared"
@@ -80,6 +81,8 @@ const (
 	deny
 	// redirect replaces the stamp by a wish.
 	redirect
+	// keep leaves KICK's stamp in place of the value that it has displaced.
+	keep
 	// readHistory asks the caller to read the history and call judge again.
 	readHistory
 )
@@ -117,6 +120,8 @@ func judge(w write) verdict {
 		return verdict{rule: rulePromoted, policy: deciding}
 	case !w.historyRead && !w.momentary:
 		return verdict{effect: readHistory}
+	case w.reapplies && !w.rolls && w.returns() && deciding.Guard != v1alpha1.GuardWarn:
+		return verdict{effect: keep, rule: ruleDisplaced, policy: deciding}
 	case slices.Contains(w.history, *w.updated):
 		return verdict{rule: ruleKnownRevision, policy: deciding}
 	case w.returns():
@@ -140,13 +145,16 @@ func (w write) returns() bool {
 
 // judgeForeign applies the deciding policy to a foreign restart.
 func judgeForeign(w write, deciding policy.Policy) verdict {
+	// Rancher writes its annotation with ordinary edits. A policy that only restricts yields to Redirect, which allows a deploy, so it
+	// must not refuse that deploy beside a more lenient guard.
+	allowsDeploys := deciding.Guard == v1alpha1.GuardRedirect || deciding.OnlyRestrains || w.place == registration.RancherAnnotation
 	switch {
+	case w.rolls && allowsDeploys:
+		return verdict{rule: ruleNewTemplate, policy: deciding}
 	case deciding.Guard == v1alpha1.GuardWarn:
 		return verdict{effect: warn, rule: ruleForeignRestart, policy: deciding}
 	case deciding.Guard != v1alpha1.GuardRedirect:
 		return verdict{effect: deny, rule: ruleForeignRestart, policy: deciding, deploy: w.rolls || w.declared}
-	case w.rolls:
-		return verdict{rule: ruleNewTemplate, policy: deciding}
 	case w.declared:
 		return verdict{effect: deny, rule: ruleDeclared, policy: deciding}
 	case w.scheduled:

@@ -760,7 +760,8 @@ webhooks:
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"])'
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
+      && object.?spec.?template.?spec == oldObject.?spec.?template.?spec)'
     name: stamp-written
   matchPolicy: Equivalent
   name: redirect.kick.dev
@@ -849,7 +850,10 @@ webhooks:
       && int(timestamp(object.?spec.?restartAt.value())) != int(timestamp(oldObject.?spec.?restartAt.value()))))
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
-      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])'
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
+      && object.?spec.?template.?spec == oldObject.?spec.?template.?spec)'
     name: restart-written
   - expression: '!(object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
       && oldObject.?spec.?restartAt.hasValue() && object.?spec.?restartAt != oldObject.?spec.?restartAt
@@ -857,7 +861,14 @@ webhooks:
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")))'
+      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
+      || !(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
+      && oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")
+      < oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")))'
     name: no-rollback
   matchPolicy: Equivalent
   name: guard.kick.dev
@@ -872,7 +883,7 @@ webhooks:
     - deployments
     - statefulsets
     - daemonsets
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 2
   namespaceSelector:
     matchExpressions:
@@ -971,7 +982,14 @@ webhooks:
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue(""))'
+      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
+      || !(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
+      && oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")
+      < oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue(""))'
     name: rollback
   matchPolicy: Equivalent
   name: rollback.kick.dev
@@ -986,7 +1004,7 @@ webhooks:
     - deployments
     - statefulsets
     - daemonsets
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 2
   namespaceSelector:
     matchExpressions:

@@ -76,7 +76,7 @@ webhooks:
     - deployments
     - statefulsets
     - daemonsets
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 2
 - admissionReviewVersions:
   - v1
@@ -144,5 +144,5 @@ webhooks:
     - deployments
     - statefulsets
     - daemonsets
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 2

@@ -44,7 +44,7 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 	}
 	discovery := &present.Terms().Discovery
 	t.match = selection.OfWorkloads(&discovery.WorkloadSelector, t.candidates)
-	if t.match.Reason == v1alpha1.ReasonMatched && t.workloads == 0 && !parsed.OnlyRestrains {
+	if t.match.Reason == v1alpha1.ReasonMatched && t.workloads == 0 {
 		t.match = selection.Finding{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.Narrowing(t.covered)}
 	}
 	if finding, misses := selection.OfSources(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
@@ -52,7 +52,12 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 			t.match.Message += "; only ConfigMaps were checked, because " + policy.SecretsNotFollowed
 		}
 	}
-	if parsed.Cluster { // Every user may read its status.
+	switch {
+	case parsed.OnlyRestrains && t.workloads == 0:
+		t.match.Message = selection.NoDiscovery + "; there are none; " + selection.AddDiscovery
+	case parsed.OnlyRestrains:
+		t.match.Message = selection.NoDiscovery
+	case parsed.Cluster: // Every user may read its status.
 		t.match = t.match.Discreet()
 	}
 	return t.survey, nil

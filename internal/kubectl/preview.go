@@ -213,7 +213,8 @@ func previewWorkloads(
 		report.Workloads = append(report.Workloads, preview.Workload{
 			Name: shown(w.Key), Sources: of.Sources, Verdict: of.Verdict, FirstSight: of.FirstSight, Decision: of.Decision,
 			Others: slices.DeleteFunc(reaching, func(other string) bool { return other == name }), Warning: held[w.Key],
-			Advice: append(of.Warnings, preview.OfGenerated(of.Sources)...),
+			Advice: slices.Concat(of.Warnings, preview.OfGenerated(of.Sources), preview.OfReloaded(w, of.Sources),
+				preview.OfOtherRestarts(w, before, after, cluster.Now())),
 		})
 		if hazard := w.Manifest().Hazard(); hazard.Cause != "" {
 			report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("%s: %s", shown(w.Key), hazard))

@@ -50,7 +50,7 @@ func (e *Events) emit(regarding, related runtime.Object, warning bool, reason st
 	action := "Evaluate"
 	switch reason {
 	case EventKicked, EventKickSucceeded, EventKickFailed, EventStampRemoved, EventPodsCrashing,
-		EventBudgetsUnseen, EventImmutableRecreated:
+		EventBudgetsUnseen, EventImmutableRecreated, EventRestartRefused:
 		action = "Restart"
 	case eventNotification:
 		action = "Notify"

@@ -1,6 +1,9 @@
 package report
 
 import (
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -11,6 +14,7 @@ const (
 	EventCertificateEndsFirst = "CertificateEndsFirst"
 	EventBudgetsUnseen        = "DisruptionBudgetsUnseen"
 	EventAnnotationIgnored    = "AnnotationIgnored"
+	EventRestartRefused       = "RestartRefused"
 	EventImmutableRecreated   = "ImmutableSourceRecreated"
 )
 
@@ -33,4 +37,11 @@ func (e *Events) ImmutableRecreated(workload runtime.Object, request *v1alpha1.K
 // AnnotationIgnored says which annotations of a workload have no effect, and what to write.
 func (e *Events) AnnotationIgnored(workload runtime.Object, advice string) {
 	e.emit(workload, nil, true, EventAnnotationIgnored, advice)
+}
+
+// RestartRefused says whose restart the webhook has refused. The user is the related object, because the recorder merges events that
+// differ only in their notes.
+func (e *Events) RestartRefused(workload runtime.Object, user, refusal string) {
+	user = fmt.Sprintf("%.253s", user)
+	e.emit(workload, &corev1.ObjectReference{Kind: "User", Name: user}, true, EventRestartRefused, "refused a restart by "+user, refusal)
 }

@@ -86,7 +86,7 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 		}
 	}, NodeTimeout(patience*2))
 
-	It("may bring back the stamp of its manifest, or copy KICK's with a new template", func(ctx SpecContext) {
+	It("restarts nothing for the stamp of its manifest, and may copy KICK's with a new template", func(ctx SpecContext) {
 		const inGit = "2020-01-01T00:00:00Z"
 		namespace := newNamespace(ctx)
 		source, primary := secret(namespace, "db", "1"), deployment(namespace, "primary")
@@ -119,7 +119,44 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 		Expect(existingRequest(ctx, web).Labels).To(HaveKeyWithValue("velero.io/exclude-from-backup", "true"))
 		Expect(k8s.DeleteAllOf(ctx, &v1alpha1.KickRequest{}, client.InNamespace(namespace))).To(Succeed())
 		Expect(k8s.Patch(ctx, copyOf(web), restartPatch("2020-01-02T00:00:00Z"))).To(MatchError(ContainSubstring("decides when this restarts")))
+		stamps := []string{stampOf(ctx, web), stampOf(ctx, set)}
 		kubectl(ctx, apply...)
-		Expect([]string{stampOf(ctx, web), stampOf(ctx, set)}).To(HaveEach(inGit))
+		Expect([]string{stampOf(ctx, web), stampOf(ctx, set)}).To(And(Equal(stamps), Not(ContainElement(inGit))))
+	}, NodeTimeout(patience*2))
+
+	It("adds no restart for a chart with a fixed stamp, and can still be undone", func(ctx SpecContext) {
+		const fixed = "2020-01-01T00:00:00Z"
+		namespace := newNamespace(ctx)
+		web := deployment(namespace, "web")
+		shop := stampingChart(namespace, map[string]string{"web": `annotations: {` + v1alpha1.RestartedAtAnnotation + `: "` + fixed + `"}`})
+		upgrade := []string{"upgrade", "--install", "shop", shop, "--namespace", namespace, "--server-side=false"}
+		create(ctx, secret(namespace, "db", "1"))
+		Expect(bed.Helm(ctx, upgrade...)).Error().NotTo(HaveOccurred())
+		rolledOut(ctx, web)
+		policy := everything(namespace)
+		policy.Spec.Guard = v1alpha1.GuardRedirect
+		create(ctx, policy)
+		Eventually(func() string {
+			probe := copyOf(web)
+			Expect(k8s.Patch(ctx, probe, restartPatch("probe"), client.DryRunAll)).To(Succeed())
+			return templateOf(probe).Annotations[v1alpha1.RestartedAtAnnotation]
+		}).WithContext(ctx).MustPassRepeatedly(4).Should(Equal(fixed))
+		restartByHand(ctx, web)
+		waited(ctx, web)
+		own := stampOf(ctx, web)
+		Expect(own).NotTo(Equal(fixed))
+
+		rendered, err := bed.Helm(ctx, "template", "shop", shop)
+		Expect(err).NotTo(HaveOccurred())
+		for range 2 {
+			Expect(bed.Helm(ctx, upgrade...)).Error().NotTo(HaveOccurred())
+			Expect(stampOf(ctx, web)).To(Equal(own))
+		}
+		for _, verb := range []string{"replace", "apply", "apply"} {
+			kubectl(ctx, verb, "-f", rawManifest(rendered))
+			Expect(stampOf(ctx, web)).To(Equal(own), verb)
+		}
+		kubectl(ctx, "rollout", "undo", "deployment/web", "-n", namespace)
+		Expect(stampOf(ctx, web)).To(Equal(fixed))
 	}, NodeTimeout(patience*2))
 })

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -54,6 +55,24 @@ var _ = Describe("The manifests in the documentation", Ordered, func() {
 		Entry("of the quickstart", "docs/quickstart.md", 2, NodeTimeout(patience)),
 		Entry("of the cookbook", "docs/cookbook.md", 9, NodeTimeout(patience)),
 		Entry("of the notifications", "docs/notifications.md", 1, NodeTimeout(patience)))
+
+	It("give the CronJob of the cookbook the permissions for its command", func(ctx SpecContext) {
+		manifests := manifestsOf("docs/cookbook.md")
+		job := rawManifest(manifests[slices.IndexFunc(manifests, func(text string) bool { return strings.Contains(text, "kind: CronJob") })])
+		kubectl(ctx, "apply", "-f", job)
+		DeferCleanup(func(ctx context.Context) { kubectl(ctx, "delete", "-f", job) })
+		w := deployment(shop.Name, "web")
+		create(ctx, w)
+		rolledOut(ctx, w)
+		const account = "system:serviceaccount:shop:nightly-restart"
+		Eventually(func(g Gomega) {
+			_, err := bed.Kubectl(ctx, "rollout", "restart", "deployment/web", "-n", shop.Name, "--as", account)
+			g.Expect(err).NotTo(HaveOccurred())
+			g.Expect(asker(ctx, w)).To(Equal(account))
+		}).WithContext(ctx).Should(Succeed())
+		waited(ctx, w)
+		Expect(shows(ctx, "restart", "--all", "-n", shop.Name, "--reason", "mesh upgrade", "--wait")).To(ContainSubstring("deployment/web"))
+	}, NodeTimeout(patience*2))
 
 	It("include every YAML block of the cookbook", func() {
 		text, err := os.ReadFile("../../docs/cookbook.md")

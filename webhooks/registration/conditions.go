@@ -49,13 +49,13 @@ func MatchConditions(webhook, account string) []admissionregistrationv1.MatchCon
 	case Guard:
 		return []condition{
 			notByKICK,
-			{Name: "restart-written", Expression: byKind(instantWritten(), written(workload.RestartedAt))},
+			{Name: "restart-written", Expression: byKind(instantWritten(), written(workload.RestartedAt)+" || "+redeployed())},
 			{Name: "no-rollback", Expression: "!(" + rollback() + ")"},
 		}
 	case Rollback:
 		return []condition{notByKICK, {Name: "rollback", Expression: rollback()}}
 	case Redirect:
-		restart := byKind(instantWritten(), written(workload.RestartedAt)+" || "+written(RancherAnnotation))
+		restart := byKind(instantWritten(), written(workload.RestartedAt)+" || "+redeployed())
 		return []condition{notByKICK, {Name: "stamp-written", Expression: restart}}
 	case Sources:
 		asked := fmt.Sprintf("object.?metadata.?annotations[?%q].hasValue() && request.dryRun", SourcesAnnotation)
@@ -108,9 +108,6 @@ func notOnlySuspended() string {
 		fmt.Sprintf(same, "object") + " && " + fmt.Sprintf(same, "oldObject") + ")"
 }
 
-// The annotation restartedAt of the Pod template, now and before.
-var stamp, formerStamp = valuesOf(workload.RestartedAt)
-
 // valuesOf returns the expressions for the optional value of a field, now and before.
 func valuesOf(field workload.Field) (now, before string) {
 	var selection strings.Builder
@@ -130,9 +127,20 @@ func written(annotation workload.Field) string {
 	return now + ".hasValue() && " + now + " != " + before
 }
 
-// rollback matches if an earlier date replaces a later one, as when an old revision comes back. It compares texts, because
-// parsing could fail and refuse the write. KICK writes dates in UTC, whose texts sort by time.
+// redeployed matches Rancher's Redeploy. Rancher also writes its annotation with edits of the Pod spec, which every guard allows.
+func redeployed() string {
+	return written(RancherAnnotation) + " && object.?spec.?template.?spec == oldObject.?spec.?template.?spec"
+}
+
+// rollback matches if an earlier date replaces a later one, as when an old revision comes back.
 func rollback() string {
-	return byKind(instantSetBack(), stamp+`.orValue("").endsWith("Z") && `+formerStamp+`.orValue("").endsWith("Z") && `+
-		stamp+`.orValue("") < `+formerStamp+`.orValue("")`)
+	byRancher := fmt.Sprintf("!(%s) && %s", written(workload.RestartedAt), setBack(RancherAnnotation))
+	return byKind(instantSetBack(), setBack(workload.RestartedAt)+" || "+byRancher)
+}
+
+// setBack compares texts, because parsing could fail and refuse the write. KICK writes dates in UTC, whose texts sort by time.
+func setBack(annotation workload.Field) string {
+	now, before := valuesOf(annotation)
+	return fmt.Sprintf(`%[1]s.orValue("").endsWith("Z") && %[2]s.orValue("").endsWith("Z") && %[1]s.orValue("") < %[2]s.orValue("")`,
+		now, before)
 }

@@ -37,7 +37,7 @@ func tightened(managing, restraining []Policy, now time.Time) []Policy {
 		case (p.ScheduleOnly || deciding.DryRun) && !p.freezes(now): // A dry run has no restart to send people to.
 		case deciding.Guard == v1alpha1.GuardRedirect: // A redirected restart waits for the policy anyway.
 			for i := range managing {
-				guards[i].StandsInForFreeze = guards[i].StandsInForFreeze || p.freezes(now)
+				guards[i].StandsInForFreeze = true
 			}
 		case deciding.DryRun && p.Guard == v1alpha1.GuardRedirect:
 			p.Guard = v1alpha1.GuardEnforce // A dry run would never make the restart.

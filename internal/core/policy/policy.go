@@ -29,7 +29,7 @@ type Policy struct {
 	ScheduleOnly bool
 	// NeedsClusterOverride is true if an override from within a namespace does not pass the policy.
 	NeedsClusterOverride bool
-	// StandsInForFreeze is set by Guards on a Redirect to which a freeze yields. A restart that is not redirected must then be refused.
+	// StandsInForFreeze is set by Guards on a Redirect to which a cluster's Enforce yields. A restart that is not redirected is refused.
 	StandsInForFreeze bool
 
 	Suspended bool

@@ -34,6 +34,12 @@ var NoNamespace = Finding{
 	"spec.namespaceSelector: selects no namespace; kubectl get namespaces --show-labels lists their labels",
 }
 
+// NoDiscovery says what a cluster policy without discovery does. AddDiscovery says how to make it manage workloads.
+const (
+	NoDiscovery  = "spec.discovery: absent, so this policy restarts nothing, and only restricts the workloads that other policies manage"
+	AddDiscovery = "to manage all workloads of its namespaces, add discovery: {workloadSelector: {}}"
+)
+
 // Matches reports whether the selector matches anything.
 func (f Finding) Matches() bool {
 	return f.Reason == v1alpha1.ReasonMatched || f.Reason == v1alpha1.ReasonPodLabelsOnly

@@ -29,7 +29,8 @@ webhooks:
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
       || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
-      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"])'
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
+      && object.?spec.?template.?spec == oldObject.?spec.?template.?spec)'
     name: stamp-written
   matchPolicy: Equivalent
   name: redirect.kick.dev
@@ -130,7 +131,10 @@ webhooks:
       && int(timestamp(object.?spec.?restartAt.value())) != int(timestamp(oldObject.?spec.?restartAt.value()))))
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
-      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])'
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
+      && object.?spec.?template.?spec == oldObject.?spec.?template.?spec)'
     name: restart-written
   - expression: '!(object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
       && oldObject.?spec.?restartAt.hasValue() && object.?spec.?restartAt != oldObject.?spec.?restartAt
@@ -138,7 +142,14 @@ webhooks:
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")))'
+      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
+      || !(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
+      && oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")
+      < oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")))'
     name: no-rollback
   matchPolicy: Equivalent
   name: guard.kick.dev
@@ -163,7 +174,7 @@ webhooks:
     - deployments
     - statefulsets
     - daemonsets
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 2
   namespaceSelector:
     matchExpressions:
@@ -276,7 +287,14 @@ webhooks:
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue(""))'
+      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
+      || !(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
+      && oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")
+      < oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue(""))'
     name: rollback
   matchPolicy: Equivalent
   name: rollback.kick.dev
@@ -301,7 +319,7 @@ webhooks:
     - deployments
     - statefulsets
     - daemonsets
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 2
   namespaceSelector:
     matchExpressions:

@@ -1,0 +1,69 @@
+package preview
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/webhooks/registration"
+)
+
+// lately covers a monthly restart.
+const lately = 35 * 24 * time.Hour
+
+// OfOtherRestarts warns if the policies would refuse a restart such as somebody has made lately.
+func OfOtherRestarts(w *workload.Workload, before, after []policy.Policy, now time.Time) []string {
+	deciding, _ := policy.Strictest(policy.Guards(after, w.Described(), w.Described(), now))
+	stamps := []string{w.TemplateAnnotations()[registration.RancherAnnotation]}
+	// The controller of a Rollout rewrites restartAt, so under a policy it may be KICK's own.
+	rewritten := w.Rollout().Evicts && policy.ScopeOf(before, w.Described()).Managed()
+	if !w.OwnStamp() && !rewritten {
+		stamps = append(stamps, w.Stamp())
+	}
+	for _, stamp := range slices.Backward(stamps) {
+		if at, err := time.Parse(time.RFC3339, stamp); err == nil && now.Sub(at) < lately && deciding.Guard == v1alpha1.GuardEnforce {
+			return []string{fmt.Sprintf("somebody other than KICK restarted it at %s, and %s would refuse the next such restart, "+
+				"for example by a CronJob; set spec.guard: Redirect to keep it working", stamp, deciding.Title())}
+		}
+	}
+	return nil
+}
+
+// reloading matches the names and images of sidecars such as prometheus-config-reloader, configmap-reload and k8s-sidecar.
+var reloading = regexp.MustCompile(`(^|[^p])reload|k8s-sidecar`)
+
+// OfReloaded warns of the sources that count although a sidecar reloads them. Environment variables still need the restart.
+func OfReloaded(w *workload.Workload, sources []explain.Source) (warnings []string) {
+	spec, outage := w.PodSpec(), ""
+	if spec == nil {
+		return nil
+	}
+	if w.Key.Kind == v1alpha1.Deployment && !w.Rollout().Surges {
+		outage = ", and with the strategy Recreate each restart is an outage"
+	}
+	once := func(c corev1.Container) bool { return c.RestartPolicy == nil }
+	running := append(slices.DeleteFunc(slices.Clone(spec.InitContainers), once), spec.Containers...)
+	for _, reference := range w.References() {
+		sidecar := slices.IndexFunc(running, func(c corev1.Container) bool {
+			mounts := slices.Contains(reference.Readers, deps.Reader{Container: c.Name, Channel: deps.Volume})
+			return mounts && len(running) > 1 && reloading.MatchString(c.Name+" "+c.Image)
+		})
+		counted := slices.ContainsFunc(sources, func(s explain.Source) bool { return s.Name == reference.String() && counts(s) })
+		inEnvironment := slices.ContainsFunc(reference.Readers, func(r deps.Reader) bool { return r.Channel == deps.Environment })
+		if sidecar >= 0 && counted && !inEnvironment {
+			warnings = append(warnings, fmt.Sprintf("the sidecar %s seems to reload %s, so restarts for it may be needless%s; "+
+				"if no other workload needs them, run: kubectl label %s -n %s %s=true", running[sidecar].Name, reference.Source, outage,
+				strings.ToLower(reference.String()), w.Key.Namespace, policy.IgnoreLabel))
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,46 @@
+//go:build cluster
+
+package integration
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+var _ = Describe("A refused restart", func() {
+	It("is foreseen by preview, and leaves an event for each user", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		w, policy := deployment(namespace, "web"), labelled(namespace, "web")
+		create(ctx, w)
+		restartByHand(ctx, w)
+		Expect(shows(ctx, "preview", "-f", manifest(policy.DeepCopy()))).To(ContainSubstring("set spec.guard: Redirect"))
+		create(ctx, policy)
+		guarded(ctx, w)
+		redeploy := client.RawPatch(types.MergePatchType,
+			[]byte(`{"spec": {"template": {"metadata": {"annotations": {"cattle.io/timestamp": "2026-08-06T12:00:00Z"}}}}}`))
+		Expect(as("dora").Patch(ctx, copyOf(w), restartPatch("dry"), client.DryRunAll)).NotTo(Succeed())
+		Expect(as("alice").Patch(ctx, copyOf(w), restartPatch("now"))).NotTo(Succeed())
+		Expect(as("rita").Patch(ctx, copyOf(w), redeploy)).To(MatchError(ContainSubstring("Redeploy works with guard: Redirect")))
+		Eventually(func() (string, error) { return bed.Kubectl(ctx, "describe", "deployment/web", "-n", namespace) }).WithContext(ctx).Should(And(
+			MatchRegexp(`Warning +RestartRefused .*by alice: .*kubectl kick restart`), ContainSubstring("by rita"), Not(ContainSubstring("by dora"))))
+	}, NodeTimeout(patience))
+})
+
+var _ = Describe("A cluster policy without discovery", func() {
+	It("says that it restarts nothing, and whose guard it overrides", func(ctx SpecContext) {
+		namespace := staged(ctx, newNamespace(ctx), "idle")
+		create(ctx, deployment(namespace, "web"))
+		idle := imposed(ctx, overAll("idle", func(*v1alpha1.ClusterKickPolicySpec) {}))
+		Expect(idle.Status.Conditions).To(ContainElement(And(HaveField("Type", v1alpha1.ConditionSelectorsMatch),
+			HaveField("Status", BeEquivalentTo("False")), HaveField("Message", HavePrefix("spec.discovery: absent")))))
+		team := everything(namespace)
+		team.Spec.Guard = v1alpha1.GuardWarn
+		create(ctx, team)
+		Expect(shows(ctx, "preview", "-f", manifest(overAll("idle", func(*v1alpha1.ClusterKickPolicySpec) {})))).To(And(
+			ContainSubstring("add discovery"), ContainSubstring("overrides Warn of KickPolicy")))
+	}, NodeTimeout(patience))
+})

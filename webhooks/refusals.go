@@ -1,0 +1,65 @@
+package webhooks
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/lru"
+	"k8s.io/utils/ptr"
+	logf "sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/internal/report"
+)
+
+// A replica records a burst of refusals, and then one a minute for each workload and one a second overall.
+const workloadBurst, overallBurst, mostLimiters = 10, 200, 1024
+
+// refusals records refused restarts as events and log lines. The recorder sends in the background, so no answer waits for it.
+type refusals struct {
+	events  report.Events
+	clock   Clock
+	overall *rate.Limiter
+	// mutex makes the lookup and the addition of a workload's limiter one step.
+	mutex     sync.Mutex
+	workloads *lru.Cache
+}
+
+func newRefusals(recorder events.EventRecorder, clock Clock) *refusals {
+	return &refusals{
+		events: report.Events{Recorder: recorder}, clock: clock,
+		overall: rate.NewLimiter(1, overallBurst), workloads: lru.New(mostLimiters),
+	}
+}
+
+func (r *refusals) record(ctx context.Context, request admission.Request, message string) {
+	var old metav1.PartialObjectMetadata
+	if ptr.Deref(request.DryRun, false) || !r.permit(request) || json.Unmarshal(request.OldObject.Raw, &old) != nil {
+		return
+	}
+	user, message := request.UserInfo.Username, strings.ReplaceAll(message, "\n ", "")
+	logf.FromContext(ctx).Info("restart refused", "workload", writtenTo(request).String(), "by", user, "refusal", message)
+	r.events.RestartRefused(&corev1.ObjectReference{
+		APIVersion: old.APIVersion, Kind: old.Kind, Namespace: request.Namespace, Name: request.Name, UID: old.UID,
+	}, user, message)
+}
+
+// permit asks the workload's limit first, so that a loop on one workload does not use up the overall limit.
+func (r *refusals) permit(request admission.Request) bool {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	cached, _ := r.workloads.Get(writtenTo(request))
+	own, known := cached.(*rate.Limiter)
+	if !known {
+		own = rate.NewLimiter(rate.Every(time.Minute), workloadBurst)
+		r.workloads.Add(writtenTo(request), own)
+	}
+	return own.AllowN(r.clock.Now(), 1) && r.overall.AllowN(r.clock.Now(), 1)
+}

@@ -1,0 +1,97 @@
+package webhooks
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/webhooks/registration"
+)
+
+// everyWrite combines the changes of both annotations with the facts that the modes treat differently.
+func everyWrite(t *testing.T) (writes []write) {
+	t.Helper()
+	decoded := func(annotations map[string]string) restartable {
+		w := stamped(nil)
+		w.Spec.Template.Annotations = annotations
+		seen, err := decodeRestartable(encode(t, w), "Deployment")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return seen
+	}
+	const own, rancher = v1alpha1.RestartedAtAnnotation, registration.RancherAnnotation
+	old := decoded(map[string]string{own: "1", rancher: "1"})
+	for _, annotations := range []map[string]string{{own: "2", rancher: "1"}, {own: "1", rancher: "2"}, {own: "2", rancher: "2"}, {rancher: "2"}} {
+		updated := decoded(annotations)
+		in := placeOf(old, updated)
+		for bits := range 1 << 4 {
+			bit := func(n int) bool { return bits>>n&1 == 1 }
+			w := write{place: in, old: old.stamp(in), updated: updated.stamp(in), historyRead: true, rolls: bit(0), declared: bit(1)}
+			if bit(2) {
+				w.history = []string{"2"}
+			}
+			if bit(3) {
+				w.displacedBy, w.reapplies = "1", true
+			}
+			writes = append(writes, w)
+		}
+	}
+	return writes
+}
+
+func TestAStricterSetOfPoliciesNeverLetsMoreThrough(t *testing.T) {
+	modes := []v1alpha1.GuardMode{v1alpha1.GuardOff, v1alpha1.GuardWarn, v1alpha1.GuardRedirect, v1alpha1.GuardEnforce}
+	team, writes := parse(t, policyOf(*selector)), everyWrite(t)
+	_, plain := freezeUntil("2999", true)
+	_, full := freezeUntil("2999", false)
+	_, over := freezeUntil("2000", false)
+	// passing says for each write whether its stamp is stored: as usual, and when the redirector has failed.
+	passing := func(policies []policy.Policy, after policy.Workload) (passes []bool) {
+		guards := policy.Guards(policies, deploymentWith(selector.MatchLabels), after, noon)
+		for _, w := range writes {
+			w.guards = guards
+			decision := judge(w)
+			passes = append(passes, decision.effect == allow || decision.effect == warn, answer(decision, admission.Request{}).Allowed)
+		}
+		return passes
+	}
+	compare := func(lenient, strict []policy.Policy, name string) {
+		for _, after := range []policy.Workload{deploymentWith(selector.MatchLabels), deploymentWith(nil)} {
+			before := passing(lenient, after)
+			for i, passes := range passing(strict, after) {
+				if passes && !before[i] {
+					t.Fatalf("%s lets more through (redirector failed: %t, labels %v): %+v", name, i%2 == 1, after.Labels, writes[i/2])
+				}
+			}
+		}
+	}
+	for i, first := range []policy.Policy{team, with(team, dry), with(team, suspended)} {
+		for j, second := range []policy.Policy{plain, full, over, with(over, suspended), with(first, func(p *policy.Policy) { p.Name = "b" })} {
+			for a := range modes {
+				for b := range modes {
+					name := fmt.Sprintf("policy %d with %s beside policy %d with %s", i, modes[a], j, modes[b])
+					pair := []policy.Policy{with(first, mode(modes[a])), with(second, mode(modes[b]))}
+					compare(pair[:1], pair, name+": adding the second")
+					for k, level := range []int{a, b} {
+						stricter := slices.Clone(pair)
+						stricter[k].Guard = modes[min(level+1, len(modes)-1)]
+						compare(pair, stricter, fmt.Sprintf("%s: a stricter guard in place %d", name, k))
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestEnforceRefusesRanchersRedeployAndAllowsItsEdits(t *testing.T) {
+	for rolls, want := range map[bool]effect{false: deny, true: allow} {
+		if got := judge(foreign(func(w *write) { w.place, w.rolls = registration.RancherAnnotation, rolls })); got.effect != want {
+			t.Errorf("with a new template %t: %+v", rolls, got)
+		}
+	}
+}
