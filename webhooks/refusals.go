@@ -3,7 +3,6 @@ package webhooks
 import (
 	"context"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -24,11 +23,9 @@ const workloadBurst, overallBurst, mostLimiters = 10, 200, 1024
 
 // refusals records refused restarts as events and log lines. The recorder sends in the background, so no answer waits for it.
 type refusals struct {
-	events  report.Events
-	clock   Clock
-	overall *rate.Limiter
-	// mutex makes the lookup and the addition of a workload's limiter one step.
-	mutex     sync.Mutex
+	events    report.Events
+	clock     Clock
+	overall   *rate.Limiter
 	workloads *lru.Cache
 }
 
@@ -53,11 +50,9 @@ func (r *refusals) record(ctx context.Context, request admission.Request, messag
 
 // permit asks the workload's limit first, so that a loop on one workload does not use up the overall limit.
 func (r *refusals) permit(request admission.Request) bool {
-	r.mutex.Lock()
-	defer r.mutex.Unlock()
 	cached, _ := r.workloads.Get(writtenTo(request))
 	own, known := cached.(*rate.Limiter)
-	if !known {
+	if !known { // Concurrent first refusals may each add a limiter. The overall limit still bounds them.
 		own = rate.NewLimiter(rate.Every(time.Minute), workloadBurst)
 		r.workloads.Add(writtenTo(request), own)
 	}

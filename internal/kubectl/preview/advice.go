@@ -41,12 +41,9 @@ func OfOtherRestarts(w *workload.Workload, before, after []policy.Policy, now ti
 // reloading matches the names and images of sidecars such as prometheus-config-reloader, configmap-reload and k8s-sidecar.
 var reloading = regexp.MustCompile(`(^|[^p])reload|k8s-sidecar`)
 
-// OfReloaded warns of the sources that count although a sidecar reloads them. Environment variables still need the restart.
+// OfReloaded warns of the sources that count although a sidecar reloads them. The workload must not come from a cache.
 func OfReloaded(w *workload.Workload, sources []explain.Source) (warnings []string) {
 	spec, outage := w.PodSpec(), ""
-	if spec == nil {
-		return nil
-	}
 	if w.Key.Kind == v1alpha1.Deployment && !w.Rollout().Surges {
 		outage = ", and with the strategy Recreate each restart is an outage"
 	}
