@@ -299,7 +299,10 @@ webhooks:
       && int(timestamp(object.?spec.?restartAt.value())) != int(timestamp(oldObject.?spec.?restartAt.value()))))
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
-      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])'
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      || object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"] != oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"]
+      && object.?spec.?template.?spec == oldObject.?spec.?template.?spec)'
     name: restart-written
   - expression: '!(object.?kind.orValue("") == "Rollout" ? (object.?spec.?restartAt.hasValue()
       && oldObject.?spec.?restartAt.hasValue() && object.?spec.?restartAt != oldObject.?spec.?restartAt
@@ -307,7 +310,14 @@ webhooks:
       : (object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("").endsWith("Z")
       && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
-      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")))'
+      < oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].orValue("")
+      || !(object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"].hasValue()
+      && object.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"]
+      != oldObject.?spec.?template.?metadata.?annotations[?"kubectl.kubernetes.io/restartedAt"])
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
+      && oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("").endsWith("Z")
+      && object.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")
+      < oldObject.?spec.?template.?metadata.?annotations[?"cattle.io/timestamp"].orValue("")))'
     name: no-rollback
   name: guard.kick.dev
   namespaceSelector:
