@@ -75,7 +75,7 @@ func SpecAdvice(spec *v1alpha1.KickPolicySpec, parsed policy.Policy, now time.Ti
 		parsed.Schedule.Over(now), // a freeze of last year
 		atRewrittenDates(a),       // a freeze that ends a day early
 		atFreeze(a),               // a freeze that reaches less, or restrains more, than its writer thinks
-		atSecrets(a),              // a term about Secrets, which this installation does not follow
+		atSecrets(a),              // a term about a kind of source that is not followed
 		atQuiet(a),                // a quiet period that is never waited for
 	)
 }
@@ -88,15 +88,12 @@ func atReservedNamespace(a advised) []string {
 }
 
 func atSecrets(a advised) (warnings []string) {
-	if !a.parsed.WithoutSecrets {
-		return nil
-	}
-	if a.parsed.Expiry > 0 {
-		warnings = append(warnings, "spec.schedule.expiry: has no effect on certificates in Secrets, because "+policy.SecretsNotFollowed)
+	if why := a.parsed.WhyUnfollowed(v1alpha1.Secret); why != "" && a.parsed.Expiry > 0 {
+		warnings = append(warnings, "spec.schedule.expiry: has no effect on certificates in Secrets, because "+why)
 	}
 	for _, shared := range a.parsed.SharedSources {
-		if shared.Kind == v1alpha1.Secret {
-			warnings = append(warnings, "spec.restart.sharedSources: "+shared.Entry()+" has no effect, because "+policy.SecretsNotFollowed)
+		if why := a.parsed.WhyUnfollowed(shared.Kind); why != "" {
+			warnings = append(warnings, "spec.restart.sharedSources: "+shared.Entry()+" has no effect, because "+why)
 		}
 	}
 	return warnings

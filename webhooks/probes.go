@@ -70,8 +70,7 @@ func unprobedCanaries(ctx context.Context, scopes *facts.Scopes, judged policy.P
 func likelySources(c facts.Consumer) (sources []deps.Source) {
 	for _, reference := range c.Workload.References() {
 		omission := c.Scope.Omission(source.Described(reference, &metav1.ObjectMeta{}))
-		likely := omission == policy.Admitted || omission == policy.Unselected
-		if likely && !c.Scope.CannotRead(reference.Kind) {
+		if omission == policy.Admitted || omission == policy.Unselected {
 			sources = append(sources, reference.Source)
 		}
 	}

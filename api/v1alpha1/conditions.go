@@ -77,7 +77,8 @@ const (
 	// ReasonSuspended (Policy): `spec.suspend` is true. KICK still records changes, and the policy stays Ready.
 	// Do: Set `spec.suspend: false` when restarts may go on.
 	ReasonSuspended = "Suspended"
-	// ReasonSelectorInvalid (Policy): a selector does not parse, so the policy selects nothing. SelectorsMatch shows this reason too.
+	// ReasonSelectorInvalid (Policy): a selector or `discovery.reloader` is invalid, so the policy selects nothing. SelectorsMatch
+	// shows this reason too.
 	// Do: Mend the field that the message names.
 	ReasonSelectorInvalid = "SelectorInvalid"
 	// ReasonSharedSourcesInvalid (Policy): `restart.sharedSources` or `restart.canaryNamespaces` is invalid. The rest of the policy is in

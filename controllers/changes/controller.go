@@ -129,6 +129,13 @@ func (c *Controller) forgetUnlessConsumed(ctx context.Context, key source.Key) e
 	if spelled, err := c.Scopes.Workloads.Spelled(ctx, key.Namespace, key.Source); err != nil || spelled {
 		return err
 	}
+	listers, err := c.Scopes.Listers(ctx, key) // Only the policies know renamed annotations.
+	if err != nil || slices.ContainsFunc(listers, func(lister facts.Consumer) bool {
+		spelled, _ := lister.Scope.Listed()
+		return slices.Contains(spelled, key.Source)
+	}) {
+		return err
+	}
 	return c.Ledger.Forget(ctx, key)
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/policy"
 )
 
 type rule = queue.Rule[source.Key]
@@ -40,8 +39,8 @@ func (c *Controller) watchSources(kind v1alpha1.SourceKind) queue.Watch[source.K
 		key := source.KeyOf(kind, object)
 		consumed, err := c.Scopes.Workloads.Consumed(ctx, key.Namespace, key.Source)
 		if err == nil && !consumed && key != c.keySecret() {
-			var listers []*workload.Workload
-			if listers, err = c.Scopes.Workloads.Listers(ctx, key.Namespace, key.Source); err == nil && len(listers) == 0 {
+			var listers []facts.Consumer
+			if listers, err = c.Scopes.Listers(ctx, key); err == nil && len(listers) == 0 {
 				return nil, nil
 			}
 		}
@@ -82,21 +81,17 @@ func (c *Controller) consumedInReachOf(ctx context.Context, object client.Object
 
 func (c *Controller) sourcesOf(ctx context.Context, workloads ...*workload.Workload) (keys []source.Key, err error) {
 	for _, w := range workloads {
-		var scope policy.Scope
-		if w.Lists() { // The sources of any other workload do not depend on its policies.
-			if scope, err = c.Scopes.Of(ctx, w); err != nil {
-				return keys, err
-			}
-		}
-		references, err := c.Scopes.References(ctx, w, scope)
-		if err != nil {
-			return keys, err
+		scope, failure := c.Scopes.Of(ctx, w) // Without its policies, the workload still has the sources of its template.
+		err = errors.Join(err, failure)
+		references, failure := c.Scopes.References(ctx, w, scope)
+		if failure != nil {
+			return keys, failure
 		}
 		for _, reference := range references {
 			keys = append(keys, source.Key{Namespace: w.Key.Namespace, Source: reference.Source})
 		}
 	}
-	return keys, nil
+	return keys, err
 }
 
 // Overtaken queues sources that another replica has recorded, and their consumers. That replica may have died after it marked a

@@ -21,6 +21,17 @@ import (
 	"github.com/kick-dev/kick/internal/testing/counters"
 )
 
+func TestAMessageNamesTheCluster(t *testing.T) {
+	s := newStory(t, ended("a", time.Minute))
+	s.reconciler.Permitted.Cluster = "prod-eu"
+	s.finish()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !strings.Contains(string(s.lastBody), `"cluster":"prod-eu"`) {
+		t.Errorf("the receiver got %s", s.lastBody)
+	}
+}
+
 func TestEndsAreSentInOrderAndOnce(t *testing.T) {
 	s := newStory(t, ended("c", 3*time.Minute), ended("a", time.Minute), ended("b", 2*time.Minute), ended("before", -time.Second))
 	s.mustPass()

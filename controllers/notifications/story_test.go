@@ -2,6 +2,7 @@ package notifications
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -41,6 +42,7 @@ type story struct {
 	refused    string // the name of a request about which no message is taken, whatever the status of the others
 	arrived    func() // is called when a message has arrived, before it is answered
 	ids        []string
+	lastBody   []byte
 	at         []time.Time
 }
 
@@ -109,6 +111,7 @@ func (s *story) receive(w http.ResponseWriter, r *http.Request) {
 	defer s.mu.Unlock()
 	id := r.Header.Get("Idempotency-Key")
 	s.ids, s.at = append(s.ids, id), append(s.at, s.now)
+	s.lastBody, _ = io.ReadAll(r.Body)
 	if s.arrived != nil {
 		s.arrived()
 	}

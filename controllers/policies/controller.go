@@ -59,7 +59,7 @@ func (r *Controller) reconcile(ctx context.Context, name types.NamespacedName) (
 	result, err := r.count(ctx, &status, present, parsed)
 	r.showFeatures(ctx, &status, present)
 	showMiss(&status)
-	if r.Scopes.WithoutSecrets {
+	if r.Scopes.WithoutSecrets && parsed.Wants(v1alpha1.Secret) {
 		r.set(&status, present, newCondition(v1alpha1.ConditionSecretsFollowed, false, v1alpha1.ReasonSecretsNotFollowed,
 			policy.SecretsNotFollowed+": a change of a Secret restarts nothing"))
 	} else {

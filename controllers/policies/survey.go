@@ -29,7 +29,7 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 	case present.GetNamespace() == scopes.Reserved:
 		return survey{match: selection.Finding{Reason: v1alpha1.ReasonReservedNamespace, Message: "no policy selects anything here"}}, nil
 	case !parsed.SelectorsValid:
-		return survey{match: selection.Finding{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector does not parse"}}, nil
+		return survey{match: selection.Finding{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector or reloader is invalid"}}, nil
 	}
 	t := tally{scopes: scopes, consumed: map[source.Key]labels.Set{}, admitted: sets.Set[source.Key]{}}
 	t.shared = map[string]int{}
@@ -48,7 +48,7 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 		t.match = selection.Finding{Reason: v1alpha1.ReasonNothingSelected, Message: parsed.Narrowing(t.covered)}
 	}
 	if finding, misses := selection.OfSources(discovery.DependencySelector, slices.Collect(maps.Values(t.consumed))); misses {
-		if t.match = finding; scopes.WithoutSecrets {
+		if t.match = finding; scopes.WithoutSecrets && parsed.Wants(v1alpha1.Secret) {
 			t.match.Message += "; only ConfigMaps were checked, because " + policy.SecretsNotFollowed
 		}
 	}
@@ -130,7 +130,7 @@ func (t *tally) addSources(ctx context.Context, w *workload.Workload, scope poli
 		if err != nil {
 			return err
 		}
-		if metadata == nil {
+		if metadata == nil || !scope.Wants(key.Kind) {
 			continue
 		}
 		t.consumed[key] = metadata.Labels

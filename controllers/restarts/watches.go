@@ -208,12 +208,11 @@ func (c *Controller) WakeWaitingForOwners(ctx context.Context) {
 // concerned lists the workloads that consume a source, and those whose honoured annotations name it.
 func (c *Controller) concerned(ctx context.Context, key source.Key) ([]workload.Key, error) {
 	consumers, err := c.workloads.Consumers(ctx, key.Namespace, key.Source)
-	listers, failure := c.workloads.Listers(ctx, key.Namespace, key.Source)
-	unconcerned := func(w *workload.Workload) bool {
-		scope, err := c.Gatherer.Scopes.Of(ctx, w)
-		return err == nil && !scope.Lists(key.Source)
+	listers, failure := c.Gatherer.Scopes.Listers(ctx, key)
+	for _, lister := range listers {
+		consumers = append(consumers, lister.Workload)
 	}
-	return keysOf(append(consumers, slices.DeleteFunc(listers, unconcerned)...), errors.Join(err, failure))
+	return keysOf(consumers, errors.Join(err, failure))
 }
 
 // WakeConsumers queues every workload that consumes a source.

@@ -186,7 +186,7 @@ func previewWorkloads(
 	if err != nil {
 		return err
 	}
-	if (policy.Scope{Policies: after}).CannotRead(v1alpha1.Secret) {
+	if (policy.Scope{Policies: after}).CannotRead(v1alpha1.Secret) && facts.Parsed(p).Wants(v1alpha1.Secret) {
 		report.Warnings = append(slices.Clip(report.Warnings), policy.SecretsNotFollowed+": a change of a Secret restarts nothing")
 	}
 	workloads, err := cluster.Workloads().InNamespace(ctx, report.Namespace)

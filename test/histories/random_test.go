@@ -138,6 +138,12 @@ func drawPolicy(t *rapid.T) (p v1alpha1.KickPolicySpec) {
 	if oneIn(t, "depend", 4) {
 		p.Discovery.DependencySelector = &metav1.LabelSelector{MatchLabels: map[string]string{"tier": "db"}}
 	}
+	if oneIn(t, "one kind", 5) {
+		p.Discovery.SourceKinds = []v1alpha1.SourceKind{oneOf(t, "source kind", v1alpha1.Secret, v1alpha1.ConfigMap)}
+	}
+	if oneIn(t, "auto reload all", 5) { // No workload opts out, so the policy has to act like any other.
+		p.Discovery.Honor, p.Discovery.Reloader = []v1alpha1.Tool{v1alpha1.Reloader}, &v1alpha1.ReloaderSettings{AutoReloadAll: true}
+	}
 	if oneIn(t, "by key", 4) {
 		p.Discovery.Granularity = v1alpha1.GranularityKey
 	}

@@ -107,19 +107,24 @@ func (r rules) open(at time.Time) bool {
 	return !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return !open(p.Spec.Schedule, at) })
 }
 
-func admits(p *v1alpha1.KickPolicy, labels map[string]string) bool {
-	selector := p.Spec.Discovery.DependencySelector
-	return !restrainsOnly(p) && labels["kick.dev/ignore"] != "true" && (selector == nil || matches(selector, labels))
+func wants(p *v1alpha1.KickPolicy, kind v1alpha1.SourceKind) bool {
+	kinds := p.Spec.Discovery.SourceKinds
+	return !restrainsOnly(p) && (len(kinds) == 0 || slices.Contains(kinds, kind))
 }
 
-func (r rules) admits(labels map[string]string) bool {
-	return slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return admits(p, labels) })
+func admits(p *v1alpha1.KickPolicy, kind v1alpha1.SourceKind, labels map[string]string) bool {
+	selector := p.Spec.Discovery.DependencySelector
+	return wants(p, kind) && labels["kick.dev/ignore"] != "true" && (selector == nil || matches(selector, labels))
+}
+
+func (r rules) admits(kind v1alpha1.SourceKind, labels map[string]string) bool {
+	return slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool { return admits(p, kind, labels) })
 }
 
 // byKey reports whether only the keys that are read count.
-func (r rules) byKey(labels map[string]string) bool {
+func (r rules) byKey(kind v1alpha1.SourceKind, labels map[string]string) bool {
 	return !slices.ContainsFunc(r, func(p *v1alpha1.KickPolicy) bool {
-		return admits(p, labels) && p.Spec.Discovery.Granularity != v1alpha1.GranularityKey
+		return admits(p, kind, labels) && p.Spec.Discovery.Granularity != v1alpha1.GranularityKey
 	})
 }
 

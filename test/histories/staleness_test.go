@@ -61,12 +61,12 @@ func (c *cluster) targets(v view) []target {
 	var all []target
 	for _, name := range v.uses.sources() {
 		object, upTo := v.objects[sourceAddress(name)], v.known(name)
-		if object == nil || upTo < 0 || c.hidden(name) || !v.rules.admits(object.GetLabels()) {
+		if object == nil || upTo < 0 || c.hidden(name) || !v.rules.admits(name.Kind, object.GetLabels()) {
 			continue
 		}
 		t := target{source: name, declared: name == v.spec.declared, adoption: v.adoption}
 		t.assumes = v.adoption.assumes(name, c.history[name], c.judge.datings[name])
-		if v.rules.byKey(object.GetLabels()) {
+		if v.rules.byKey(name.Kind, object.GetLabels()) {
 			t.keys = v.uses.mergedKeys(name)
 		}
 		t.version = c.relevant(name, t.keys, upTo)

@@ -31,7 +31,11 @@ func (c *cluster) hidden(name deps.Source) bool {
 // namesHidden checks that a request that ends well claims nothing for the Secrets that KICK cannot read.
 func (j *judge) namesHidden(d *decision) {
 	ready := readyOf(&d.Step.Status)
-	if !slices.ContainsFunc(d.uses.sources(), j.c.hidden) || len(d.rules) == 0 || ready.Reason == v1alpha1.ReasonWithdrawn {
+	wanted := slices.ContainsFunc(d.rules, func(p *v1alpha1.KickPolicy) bool { return wants(p, v1alpha1.Secret) })
+	if !wanted && ready.Reason == v1alpha1.ReasonSecretsNotFollowed {
+		j.fail("no policy of %s follows Secrets, and its request complains of them: %s", d.w.key, ready.Message)
+	}
+	if !slices.ContainsFunc(d.uses.sources(), j.c.hidden) || !wanted || ready.Reason == v1alpha1.ReasonWithdrawn {
 		return
 	}
 	if ready.Reason == v1alpha1.ReasonAlreadyFresh || !strings.Contains(ready.Message, "cannot verify Secret/") {

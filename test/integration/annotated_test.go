@@ -52,10 +52,10 @@ var _ = Describe("Sources that annotations name", func() {
 		namespace := newNamespace(ctx)
 		licence, flags, db := secret(namespace, "licence", "1"), configMap(namespace, "flags", "1"), secret(namespace, "db", "1")
 		w := statefulSet(namespace, "web", envFromSecret("db")) // Its annotations do not raise its generation.
-		w.Spec.Template.Annotations = map[string]string{deps.ExtraSources: "secret/licence"}
+		w.Spec.Template.Annotations = map[string]string{deps.ExtraSources: "licence"}
 		adopted(ctx, namespace, licence, flags, db, w)
 		warned := func() []string { return eventsOn(ctx, namespace, "AnnotationIgnored") }
-		Eventually(warned).WithContext(ctx).Should(ConsistOf(ContainSubstring("has no effect on the Pod template")))
+		Eventually(warned).WithContext(ctx).Should(ConsistOf(ContainSubstring(`on the Pod template: "licence" has no kind`)))
 
 		By("declaring sources that are older than the Pods, and one that is missing")
 		annotateByHand(ctx, w, "statefulset", deps.ExtraSources+"=Secret/licence,\n cm/flags, secret/absent, oops,")
@@ -184,6 +184,59 @@ var _ = Describe("Sources that annotations name", func() {
 		refresh(ctx, auto)
 		Expect(auto.Annotations).To(HaveKey(reloaderAuto))
 	}, NodeTimeout(patience*5))
+
+	It("count on the Pod template too, for a policy of one kind of source", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		flags, db, w := configMap(namespace, "flags", "1"), secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		w.Spec.Template.Annotations = map[string]string{deps.ExtraSources: "configmap/flags"}
+		create(ctx, flags, db, w)
+		rolledOut(ctx, w)
+		p := everything(namespace)
+		p.Spec.Discovery.SourceKinds, p.Spec.Adoption = []v1alpha1.SourceKind{v1alpha1.ConfigMap}, v1alpha1.AdoptionTrust
+		create(ctx, p)
+		settled(ctx, p, 1, 1)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, w)
+		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace)).To(MatchRegexp(`Secret/db .* no .*sourceKinds`))
+		rewrite(ctx, db, "2")
+		rewrite(ctx, flags, "2")
+		restarted(ctx, 1, w)
+		Expect(causesOf(existingRequest(ctx, w))).To(And(ContainSubstring("flags"), Not(ContainSubstring("db"))))
+	}, NodeTimeout(patience*2))
+
+	It("count under the names and the autoReloadAll of a policy that arrives later", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		db, far := secret(namespace, "db", "1"), secret(namespace, "tls-a", "1")
+		hidden := withAnnotations(secret(namespace, "hidden", "1"), "example.com/ignore", "true")
+		plain := deployment(namespace, "plain", envFromSecret("db"), envFromSecret("hidden"))
+		out, listing := deployment(namespace, "out", envFromSecret("db")), deployment(namespace, "listing")
+		out.Spec.Template.Annotations = map[string]string{"example.com/auto": "false"}
+		listing.Spec.Template.Annotations = map[string]string{"example.com/secrets": "tls-.*"}
+		all := []client.Object{plain, out, listing}
+		for _, w := range all {
+			w.GetLabels()["annotated"] = "maybe"
+		}
+		create(ctx, db, far, hidden, plain, out, listing)
+		rolledOut(ctx, all...)
+		p := honoring(namespace)
+		names := map[string]v1alpha1.AnnotationName{
+			reloaderAuto: "example.com/auto", reloaderSecrets: "example.com/secrets", "ignore": "example.com/ignore",
+		}
+		p.Spec.Discovery.Reloader = &v1alpha1.ReloaderSettings{AutoReloadAll: true, Annotations: names}
+		Expect(k8s.Create(ctx, p)).To(MatchError(ContainSubstring("did you mean reloader.stakater.com/ignore?")))
+		names["reloader.stakater.com/ignore"] = names["ignore"]
+		delete(names, "ignore")
+		create(ctx, p)
+		settled(ctx, p, 2, 2)
+		reached(ctx, v1alpha1.PhaseNoLongerRequired, plain, listing)
+		Expect(shows(ctx, "explain", "deployment/plain", "-n", namespace)).To(MatchRegexp(`Secret/hidden .* no .*excludes or ignores`))
+
+		rewrite(ctx, db, "2")
+		rewrite(ctx, far, "2")
+		restarted(ctx, 1, plain, listing)
+		restarted(ctx, 0, out)
+		guarded(ctx, plain)
+		Expect(k8s.Patch(ctx, copyOf(out), restartPatch("by hand"), client.DryRunAll)).To(Succeed())
+	}, NodeTimeout(patience*3))
 
 	It("are taken over by the one policy that migrate prints", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)

@@ -25,7 +25,9 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 	}
 	for _, reference := range g.Facts.References {
 		if g.Facts.Scope.CannotRead(reference.Kind) {
-			g.Facts.Unreadable = append(g.Facts.Unreadable, reference.String())
+			if g.Facts.Scope.Wants(reference.Kind) {
+				g.Facts.Unreadable = append(g.Facts.Unreadable, reference.String())
+			}
 			continue
 		}
 		key := source.Key{Namespace: g.Workload.Key.Namespace, Source: reference.Source}

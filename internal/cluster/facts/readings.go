@@ -57,7 +57,9 @@ func (s *Scopes) Readings(ctx context.Context, w *workload.Workload) ([]Reading,
 	var readings []Reading
 	for _, reference := range references {
 		if scope.CannotRead(reference.Kind) {
-			readings = append(readings, Reading{Source: reference.Source, Unreadable: true})
+			if scope.Wants(reference.Kind) {
+				readings = append(readings, Reading{Source: reference.Source, Unreadable: true})
+			}
 			continue
 		}
 		key := source.Key{Namespace: w.Key.Namespace, Source: reference.Source}

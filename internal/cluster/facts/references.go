@@ -51,7 +51,7 @@ func (s *Scopes) consumersUnder(ctx context.Context, policies []policy.Policy, k
 	}
 	honors := slices.ContainsFunc(policies, policy.Policy.Honors)
 	if honors {
-		listers, err := s.Workloads.Listers(ctx, key.Namespace, key.Source)
+		listers, err := s.Workloads.Listers(ctx, key.Namespace, key.Source, slices.ContainsFunc(policies, policy.Policy.Renames))
 		if err != nil {
 			return nil, err
 		}
@@ -68,6 +68,21 @@ func (s *Scopes) consumersUnder(ctx context.Context, policies []policy.Policy, k
 		}
 	}
 	return consumers, nil
+}
+
+// Listers returns the workloads whose honoured annotations name a source, in full or by a pattern.
+func (s *Scopes) Listers(ctx context.Context, key source.Key) (listers []Consumer, err error) {
+	policies, err := s.Policies(ctx, key.Namespace)
+	if !slices.ContainsFunc(policies, policy.Policy.Honors) {
+		return nil, err
+	}
+	workloads, err := s.Workloads.Listers(ctx, key.Namespace, key.Source, slices.ContainsFunc(policies, policy.Policy.Renames))
+	for _, w := range workloads {
+		if scope := policy.ScopeOf(policies, w.Described()); scope.Lists(key.Source) {
+			listers = append(listers, Consumer{Workload: w, Scope: scope})
+		}
+	}
+	return listers, err
 }
 
 // Consumer is a managed workload with its scope.

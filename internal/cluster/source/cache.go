@@ -64,10 +64,15 @@ func Slim(object any) (any, error) {
 
 func seconds(at time.Time) uint32 { return uint32(min(max(at.Unix(), 0), math.MaxUint32)) }
 
-// marksOf lists the annotations of Reloader that are set on a source.
-func marksOf(metadata *metav1.PartialObjectMetadata) []string {
-	unset := func(mark string) bool { return metadata.Annotations[mark] != "true" }
-	return slices.DeleteFunc([]string{foreign.IgnoreAnnotation, foreign.MatchAnnotation}, unset)
+// marksOf lists the annotations of a source that a policy, also a later one, can take for Reloader's marks.
+func marksOf(metadata *metav1.PartialObjectMetadata) (marks []string) {
+	for name, value := range metadata.Annotations {
+		if foreign.Mark(value) {
+			marks = append(marks, name)
+		}
+	}
+	slices.Sort(marks)
+	return marks
 }
 
 // sharedMeta holds the shared metadata, by namespace, writers and marks.

@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	toolscache "k8s.io/client-go/tools/cache"
@@ -28,7 +29,7 @@ func stored(namespace, name string) *metav1.PartialObjectMetadata {
 	metadata.ObjectMeta = metav1.ObjectMeta{
 		Name: name, Namespace: namespace, UID: "u", ResourceVersion: "7", CreationTimestamp: created, Generation: 3,
 		Labels:          map[string]string{"tier": "db"},
-		Annotations:     map[string]string{"big": "annotation"},
+		Annotations:     map[string]string{"big": "annotation", corev1.LastAppliedConfigAnnotation: "{}", "example.com/match": "true"},
 		OwnerReferences: []metav1.OwnerReference{{Name: "owner"}},
 		Finalizers:      []string{"finalizer"},
 		ManagedFields: []metav1.ManagedFieldsEntry{
@@ -81,6 +82,7 @@ func TestTheCacheKeepsWhatDecisionsLookAtAndNoMore(t *testing.T) {
 	want, written := source.Metadata(v1alpha1.Secret), source.LastWrite(stored("shop", "db"))
 	want.ObjectMeta = metav1.ObjectMeta{
 		Name: "db", Namespace: "shop", ResourceVersion: "7", Labels: map[string]string{"tier": "db"},
+		Annotations:   map[string]string{"example.com/match": "true"},
 		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "a, b, undated", Time: &metav1.Time{Time: written}}},
 	}
 	got, err := reader.Metadata(t.Context(), secretKey("shop", "db"))

@@ -73,13 +73,15 @@ func (r *Rollout) podTemplate() PodTemplate {
 		newest = read(r.SetTemplates[set.Name], &set.Spec.Template)
 	}
 	var references, classes []deps.Reference
+	var declared []deps.Source
 	running := r.Running()
 	for _, set := range running {
 		template := read(r.SetTemplates[set.Name], &set.Spec.Template)
 		references, classes = append(references, template.references...), append(classes, template.classes...)
+		declared = append(declared, template.declared...)
 	}
 	if len(running) > 0 {
-		newest.references, newest.classes = deps.Merge(references), deps.Merge(classes)
+		newest.references, newest.classes, newest.declared = deps.Merge(references), deps.Merge(classes), declared
 	}
 	return newest
 }

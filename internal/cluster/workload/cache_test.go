@@ -19,6 +19,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
 )
 
 func TestSlimKeepsWhatDecisionsLookAt(t *testing.T) {
@@ -30,7 +31,10 @@ func TestSlimKeepsWhatDecisionsLookAt(t *testing.T) {
 			Annotations:   map[string]string{corev1.LastAppliedConfigAnnotation: "{}", "deployment.kubernetes.io/revision": "2"},
 		},
 		Spec: appsv1.DeploymentSpec{Paused: true, Template: corev1.PodTemplateSpec{
-			ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{v1alpha1.RestartedAtAnnotation: "now", "checksum": "x"}},
+			ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{
+				v1alpha1.RestartedAtAnnotation: "now", "checksum/db": strings.Repeat("0f", 32), "example.com/json": `{"a": 1}`,
+				"example.com/reload": "db, tls-.*",
+			}},
 			Spec: corev1.PodSpec{
 				InitContainers: []corev1.Container{{Name: "init", EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: name}}}}},
 				Containers: []corev1.Container{{
@@ -62,7 +66,7 @@ func TestSlimKeepsWhatDecisionsLookAt(t *testing.T) {
 	if diff := cmp.Diff(map[string]string{"deployment.kubernetes.io/revision": "2"}, after.Object().GetAnnotations()); diff != "" {
 		t.Errorf("annotations (-want +got):\n%s", diff)
 	}
-	if after.PodSpec() != nil || after.Object().GetManagedFields() != nil || len(after.TemplateAnnotations()) != 1 {
+	if after.PodSpec() != nil || after.Object().GetManagedFields() != nil || len(after.TemplateAnnotations()) != 2 {
 		t.Errorf("not slim: %+v", after)
 	}
 }
@@ -138,6 +142,29 @@ func TestACachedRolloutConsumesTheSourcesOfItsRunningReplicaSets(t *testing.T) {
 	}
 	if w, _ = workload.Of(web.WithCached(nil)); w.References()[0].Name != "next" {
 		t.Errorf("without ReplicaSets: references %+v, want those of its own template", w.References())
+	}
+}
+
+func TestTheDeclarationsOfAWorkloadAndOfItsPodTemplateCountTogether(t *testing.T) {
+	names := func(w *workload.Workload) (found []string) {
+		for _, reference := range w.References() {
+			found = append(found, reference.Name)
+		}
+		return found
+	}
+	web := consumer("shop", "web", "db")
+	web.Annotations = map[string]string{deps.ExtraSources: "secret/own"}
+	web.Spec.Template.Annotations = map[string]string{deps.ExtraSources: "secret/pod"}
+	if got := names(cached(t, web.DeepCopy())); !slices.Equal(got, []string{"db", "own", "pod"}) {
+		t.Errorf("a Deployment has the sources %q", got)
+	}
+	rollout, set := &workload.Rollout{}, &workload.ReplicaSet{}
+	rollout.UID, set.OwnerReferences = "web", []metav1.OwnerReference{{UID: "web", Controller: new(true)}}
+	set.Spec.Replicas, set.Spec.Template = new(int32(1)), web.Spec.Template
+	workload.SlimRollout(rollout)
+	workload.SlimReplicaSet(set)
+	if w, _ := workload.Of(rollout.WithCached([]*workload.ReplicaSet{set})); !slices.Equal(names(w), []string{"db", "pod"}) {
+		t.Errorf("a Rollout whose running ReplicaSet has the template has the sources %q", names(w))
 	}
 }
 

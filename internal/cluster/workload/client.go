@@ -93,7 +93,7 @@ func (c *Client) find(ctx context.Context, namespace, term string) ([]*Workload,
 		if err != nil {
 			return nil, err
 		}
-		index := map[string][]*Workload{}
+		index := map[string][]*Workload{"": all}
 		for _, w := range all {
 			for _, term := range w.Terms() {
 				index[term] = append(index[term], w)

@@ -99,35 +99,27 @@ func (w *Workload) ReadsCopyOf(source deps.Source) bool {
 	return w.target != nil && consumes(source.Name+primarySuffix) && !consumes(source.Name)
 }
 
-// namesSources reports whether an annotation of a workload tells KICK, Reloader or Wave which sources count.
-func namesSources(annotation string) bool {
-	return deps.MeantAsDeclaration(annotation) || foreign.Instructs(annotation) || strings.HasPrefix(annotation, foreign.WavePrefix)
-}
-
+// declares reports whether an annotation of the workload can add to the Terms of its primary.
 func (w *Workload) declares() bool {
 	for name := range w.object.GetAnnotations() {
-		if namesSources(name) {
+		if name == deps.ExtraSources || foreign.Instructs(name) || strings.HasPrefix(name, foreign.WavePrefix) {
 			return true
 		}
 	}
 	return false
 }
 
-// annotations returns those of the workload. A primary also has those of its target that name sources, and the declarations of both.
+// annotations returns those of the workload. A primary also has those of its target, and the declarations of both.
 func (w *Workload) annotations() map[string]string {
 	own := w.object.GetAnnotations()
-	if w.target == nil || !w.target.declares() {
+	if w.target == nil {
 		return own
 	}
 	all := map[string]string{}
 	maps.Copy(all, own)
-	for name, value := range w.target.object.GetAnnotations() {
-		switch differs := own[name] != "" && own[name] != value; {
-		case name == deps.ExtraSources && differs:
-			all[name] = value + "," + own[name]
-		case namesSources(name):
-			all[name] = value
-		}
+	maps.Copy(all, w.target.object.GetAnnotations())
+	if declared := own[deps.ExtraSources]; declared != "" && declared != all[deps.ExtraSources] {
+		all[deps.ExtraSources] += "," + declared
 	}
 	return all
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/kick-dev/kick/internal/core/foreign"
 )
 
-// References are the sources that the Pod template consumes, and those that the workload declares.
+// References are the sources that the Pod template consumes, and those that it or the workload declares.
 func (w *Workload) References() []deps.Reference {
-	declared := slices.DeleteFunc(deps.Declarations(w.annotations()), w.ReadsCopyOf)
+	declared := slices.DeleteFunc(append(deps.Declarations(w.annotations()), w.template.declared...), w.ReadsCopyOf)
 	return deps.With(slices.Clone(w.template.references), deps.Declared, declared...)
 }
 
@@ -52,17 +52,20 @@ func (w *Workload) listed() (values []string) {
 	return values
 }
 
-// Lists reports whether the annotations of other tools list any source.
-func (w *Workload) Lists() bool { return len(w.listed()) > 0 }
-
 // Listers returns the workloads whose annotations for other tools may name a source, from the cache. The policies say whether that counts.
-func (c *Client) Listers(ctx context.Context, namespace string, source deps.Source) ([]*Workload, error) {
+// The index knows only the usual annotations, so if a policy has renamed some, any workload may name the source.
+func (c *Client) Listers(ctx context.Context, namespace string, source deps.Source, renamed bool) ([]*Workload, error) {
+	readsCopy := func(w *Workload) bool { return w.ReadsCopyOf(source) }
+	if renamed {
+		all, err := c.find(ctx, namespace, "")
+		return slices.DeleteFunc(all, readsCopy), err
+	}
 	spelling, err := c.find(ctx, namespace, listedValue(source))
 	if err != nil {
 		return nil, err
 	}
 	matching, err := c.find(ctx, namespace, listedValue(deps.Source{Kind: source.Kind, Name: anyName}))
-	return slices.DeleteFunc(Union(spelling, matching), func(w *Workload) bool { return w.ReadsCopyOf(source) }), err
+	return slices.DeleteFunc(Union(spelling, matching), readsCopy), err
 }
 
 // Spelled reports whether the annotation of another tool spells out the name of a source, from the cache.

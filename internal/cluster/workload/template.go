@@ -20,6 +20,8 @@ type PodTemplate struct {
 	digest string
 	// references are the Secrets and ConfigMaps that the containers consume, and classes the SecretProviderClasses that they mount.
 	references, classes []deps.Reference
+	// declared are the sources that the template's annotation declares.
+	declared []deps.Source
 	// spec is nil in a cache.
 	spec *corev1.PodSpec
 	// probed is true if a container has a readiness probe.
@@ -30,21 +32,24 @@ func readTemplate(template *corev1.PodTemplateSpec) PodTemplate {
 	return PodTemplate{
 		labels: template.Labels, annotations: template.Annotations, digest: rollout.Digest(template),
 		references: deps.Extract(&template.Spec), classes: csi.Classes(&template.Spec), spec: &template.Spec,
-		probed: slices.ContainsFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.ReadinessProbe != nil }),
+		declared: deps.Declarations(template.Annotations),
+		probed:   slices.ContainsFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.ReadinessProbe != nil }),
 	}
 }
 
-// slim returns the template for a cache. It has no spec, and only the annotations that restart the Pods or name sources.
+// slim returns the template for a cache. It has no spec. A later policy may give Reloader's annotations any name, so only the value
+// tells which annotations can go.
 func (t PodTemplate) slim() PodTemplate {
 	all := t.annotations
 	t.spec, t.labels, t.annotations = nil, intern.Map(t.labels), nil
 	for name, value := range all {
-		if name == v1alpha1.RestartedAtAnnotation || foreign.Instructs(name) || deps.MeantAsDeclaration(name) {
+		if name == v1alpha1.RestartedAtAnnotation || foreign.Instructs(name) || deps.MeantAsDeclaration(name) || !foreign.Opaque(value) {
 			if t.annotations == nil {
 				t.annotations = map[string]string{}
 			}
 			t.annotations[intern.String(name)] = value
 		}
 	}
+	t.annotations = intern.Map(t.annotations)
 	return t
 }

@@ -121,7 +121,7 @@ func (w *Workload) AppliedByHelm() time.Time { return time.Unix(w.appliedByHelm,
 // Stamp is the restartedAt annotation on the Pod template or the restartAt of a Rollout, empty if there is none.
 func (w *Workload) Stamp() string { return w.stamp }
 
-// TemplateAnnotations are the annotations of the Pod template. A cached workload has only the stamp and those that name sources.
+// TemplateAnnotations are the annotations of the Pod template. A cached workload lacks checksums and JSON.
 func (w *Workload) TemplateAnnotations() map[string]string { return w.template.annotations }
 
 // Rollout is the state of the present rollout.

@@ -13,7 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
-// ExtraSources is the annotation by which a workload declares sources that no container names.
+// ExtraSources is the annotation by which a workload or its Pod template declares sources that no container names.
 const ExtraSources = "kick.dev/extra-sources"
 
 // MostNamed is how many entries of one annotation count.
@@ -47,7 +47,7 @@ func With(references []Reference, origin Origin, sources ...Source) []Reference 
 	return Merge(append(named, references...))
 }
 
-// Declarations returns the sources that the annotations of a workload declare. It skips the entries that Typos names.
+// Declarations returns the sources that the annotations of a workload or Pod template declare. It skips the entries that Typos names.
 func Declarations(annotations map[string]string) []Source {
 	sources, _ := parseDeclarations(annotations[ExtraSources])
 	return sources
@@ -108,30 +108,22 @@ func ParseEntry(entry string) (source Source, typo string) {
 }
 
 // Typos says what is wrong with the declarations among the annotations of a workload and of its Pod template, and what to write.
-func Typos(own, pod map[string]string) (typos []string) {
-	_, entries := parseDeclarations(own[ExtraSources])
-	for _, typo := range entries {
-		typos = append(typos, ExtraSources+": "+typo)
-	}
-	for _, key := range meantAsDeclarations(own) {
-		if key != ExtraSources {
-			typos = append(typos, key+": KICK does not read this annotation; write "+ExtraSources)
-		}
-	}
-	for _, key := range meantAsDeclarations(pod) {
-		typos = append(typos, key+": has no effect on the Pod template; write "+ExtraSources+" in the workload's own metadata.annotations")
-	}
-	return typos
+func Typos(own, pod map[string]string) []string {
+	return append(typosIn(own, ""), typosIn(pod, " on the Pod template")...)
 }
 
-func meantAsDeclarations(annotations map[string]string) (keys []string) {
+func typosIn(annotations map[string]string, where string) (typos []string) {
 	for key := range annotations {
-		if MeantAsDeclaration(key) {
-			keys = append(keys, key)
+		if key != ExtraSources && MeantAsDeclaration(key) {
+			typos = append(typos, key+where+": KICK does not read this annotation; write "+ExtraSources)
 		}
 	}
-	slices.Sort(keys)
-	return keys
+	slices.Sort(typos)
+	_, entries := parseDeclarations(annotations[ExtraSources])
+	for i := range entries {
+		entries[i] = ExtraSources + where + ": " + entries[i]
+	}
+	return append(entries, typos...)
 }
 
 // MeantAsDeclaration reports whether the key of an annotation is ExtraSources or resembles it. No other annotation of KICK has one of

@@ -39,7 +39,8 @@ func TestATypoInADeclarationSaysWhatToWrite(t *testing.T) {
 		{set{deps.ExtraSources: strings.Repeat("cm/a,", 501)}, nil, "only the first 500", 500},
 		{set{"kick.dev/extra-source": "cm/a"}, nil, "write kick.dev/extra-sources", 0},
 		{set{"kick.io/extraSources": "cm/a"}, nil, "write kick.dev/extra-sources", 0},
-		{set{"wave.pusher.com/extra-secrets": "a"}, set{deps.ExtraSources: "cm/a"}, "the workload's own metadata.annotations", 0},
+		{set{"wave.pusher.com/extra-secrets": "a"}, set{deps.ExtraSources: "cm/a, b"}, `on the Pod template: "b" has no kind`, 0},
+		{nil, set{"kick.dev/extra-source": "cm/a"}, "on the Pod template: KICK does not read this annotation", 0},
 	} {
 		typos := deps.Typos(tc.own, tc.pod)
 		if len(typos) != 1 || !strings.Contains(typos[0], tc.says) || len(deps.Declarations(tc.own)) != tc.counts {

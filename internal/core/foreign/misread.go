@@ -11,21 +11,24 @@ import (
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
-// Misread lists the annotations of a workload or its Pod template that probably do not have the intended effect on Reloader.
-func (n *Names) Misread(w Annotated) []string {
+// Misread lists the annotations of a workload or its Pod template that probably do not have the intended effect on Reloader. An
+// annotation that only one of the other Reloaders reads is left to that one.
+func (n *Names) Misread(w Annotated, others ...*Names) []string {
 	all := map[string]string{}
 	maps.Copy(all, w.Pod)
 	maps.Copy(all, w.Own)
-	known, unchanged := n.complaints(), usual.complaints()
+	known, renamed := n.complaints(), n.byUsual()
 	var complaints []string
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		complaint := ""
 		switch about := known[name]; {
 		case about != nil:
 			complaint = about(all[name])
-		case unchanged[name] != nil:
-			complaint = "Reloader runs with another name for this annotation, and does not read it"
-		case Instructs(name):
+		case renamed[name] == nil && !Instructs(name):
+		case slices.ContainsFunc(others, func(other *Names) bool { return other.complaints()[name] != nil }):
+		case renamed[name] != nil:
+			complaint = "Reloader runs with another name for this annotation, and does not read it; write " + *renamed[name]
+		default:
 			complaint = deps.Quoted(all[name]) + " has no equivalent"
 		}
 		if complaint != "" {
@@ -68,26 +71,23 @@ func expressions(value string) string {
 	return complaint
 }
 
-// Unhonoured lists the annotations of a tool that KICK does not follow, or that the tool itself would misread. CSI is true if the policy
-// follows the Secrets Store CSI driver.
-func Unhonoured(tool v1alpha1.Tool, w Annotated, csi bool) []string {
-	if tool == v1alpha1.Wave {
-		return unhonouredOfWave(w)
-	}
-	said := usual.Misread(w)
-	if period, pauses := w.Own[usual.PausePeriod]; pauses {
+// Unhonoured is Misread, and adds the annotations that KICK does not follow. CSI is true if a policy follows the Secrets Store CSI driver.
+func (n *Names) Unhonoured(w Annotated, csi bool, others ...*Names) []string {
+	said := n.Misread(w, others...)
+	if period, pauses := w.Own[n.PausePeriod]; pauses {
 		said = append(said, fmt.Sprintf("%s: not honoured; set restart.quietPeriod and restart.maxQuiet of a policy to %s",
-			usual.PausePeriod, deps.Quoted(period)))
+			n.PausePeriod, deps.Quoted(period)))
 	}
-	for _, name := range []string{usual.ClassAuto, usual.ClassReload} {
-		if !csi && (has(w.Own, name) || has(w.Pod, name)) && usual.Triggers(w, false)[v1alpha1.SecretProviderClass].Asked() {
+	for _, name := range []string{n.ClassAuto, n.ClassReload} {
+		if !csi && (has(w.Own, name) || has(w.Pod, name)) && n.Triggers(w, false)[v1alpha1.SecretProviderClass].Asked() {
 			said = append(said, name+": not honoured; set discovery.secretsStoreCSI: Follow in the policy")
 		}
 	}
 	return said
 }
 
-func unhonouredOfWave(w Annotated) (said []string) {
+// UnhonouredOfWave lists the annotations of Wave that KICK does not follow, or that Wave itself would misread.
+func UnhonouredOfWave(w Annotated) (said []string) {
 	if complaint := OnlyTrue(w.Own[WaveUpdate]); complaint != "" {
 		said = append(said, WaveUpdate+": "+complaint)
 	}

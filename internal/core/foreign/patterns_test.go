@@ -44,7 +44,7 @@ func TestAHugeOrInvalidListIsCutAndNamed(t *testing.T) {
 		{strings.Repeat("name,", 50000), "only the first 500", 500},
 	} {
 		w := listing("d.*," + tc.list)
-		triggers, said := foreign.TriggersOf(v1alpha1.Reloader, w), strings.Join(foreign.Unhonoured(v1alpha1.Reloader, w, false), "\n")
+		triggers, said := foreign.TriggersOf(v1alpha1.Reloader, w), strings.Join(new(foreign.Usual()).Unhonoured(w, false), "\n")
 		if kept := len(triggers[v1alpha1.Secret].Named()); kept > tc.most || !triggers.Names(secret("db")) {
 			t.Errorf("%.40q: keeps %d entries, want the first and at most %d", tc.list, kept, tc.most)
 		}

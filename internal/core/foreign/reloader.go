@@ -1,6 +1,7 @@
 package foreign
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,18 +38,13 @@ const (
 	domain = "reloader.stakater.com"
 	// lastReloaded begins the mark that Reloader leaves on a Pod template.
 	lastReloaded = domain + "/last-reloaded-from"
-
-	// MatchAnnotation marks a source for the workloads that search, if its value is "true".
-	MatchAnnotation = domain + "/match"
-	// IgnoreAnnotation hides a source from Reloader, if its value is "true".
-	IgnoreAnnotation = domain + "/ignore"
 )
 
 var usual = Names{
 	Auto:             domain + "/auto",
 	Search:           domain + "/search",
-	Match:            MatchAnnotation,
-	Ignore:           IgnoreAnnotation,
+	Match:            domain + "/match",
+	Ignore:           domain + "/ignore",
 	PausePeriod:      "deployment." + domain + "/pause-period",
 	PausedAt:         "deployment." + domain + "/paused-at",
 	RolloutStrategy:  domain + "/rollout-strategy",
@@ -63,13 +59,21 @@ var usual = Names{
 	ClassExclude:     "secretproviderclasses.exclude." + domain + "/reload",
 }
 
-// Usual returns the names that no flag has changed. KICK honours only these.
+// Usual returns the names that no flag has changed.
 func Usual() Names { return usual }
 
 // Instructs reports whether an annotation is meant for Reloader.
 func Instructs(annotation string) bool {
 	return strings.Contains(annotation, domain) && !strings.HasPrefix(annotation, lastReloaded)
 }
+
+// Mark reports whether an annotation of a source can be its match or ignore annotation, under whatever name.
+func Mark(value string) bool { return value == "true" }
+
+// Opaque reports whether the value of an annotation is a checksum or has quotes, as JSON does. It is then no switch or list of sources.
+func Opaque(value string) bool { return strings.Contains(value, `"`) || checksum.MatchString(value) }
+
+var checksum = regexp.MustCompile(`^(\w+:)?[[:xdigit:]]{32,}$`)
 
 // kindNames are the annotations that concern one kind of source.
 type kindNames struct {

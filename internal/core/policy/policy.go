@@ -14,6 +14,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/foreign"
 	"github.com/kick-dev/kick/internal/core/schedule"
 )
 
@@ -73,7 +74,7 @@ type Policy struct {
 	Provider v1alpha1.GitOpsProvider
 	// RequireReconciled is true if the owner has to be in sync. Otherwise open sync windows are enough.
 	RequireReconciled bool
-	// SelectorsValid is false for a policy whose selectors do not parse: it selects nothing.
+	// SelectorsValid is false for a policy whose selectors or settings for Reloader do not parse: it selects nothing.
 	SelectorsValid bool
 
 	// kinds is nil for a policy that reaches every kind.
@@ -86,6 +87,11 @@ type Policy struct {
 
 	honor            []v1alpha1.Tool
 	ignoresGenerated bool
+	// reloader is nil unless the policy honours Reloader. renames is true if the policy changes any of its names.
+	reloader               *foreign.Names
+	renames, autoReloadAll bool
+	// sourceKinds is empty for both kinds.
+	sourceKinds []v1alpha1.SourceKind
 	// asks and owners are those of one workload. For sets them.
 	asks   []ask
 	owners []metav1.OwnerReference
@@ -114,6 +120,7 @@ func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.Error
 		ByKey:        spec.Discovery.Granularity == v1alpha1.GranularityKey,
 		FollowsCSI:   spec.Discovery.SecretsStoreCSI == v1alpha1.SourcesFollow,
 		kinds:        KindsOf(&spec.Discovery),
+		sourceKinds:  spec.Discovery.SourceKinds,
 		workloads:    labels.Nothing(),
 		dependencies: labels.Nothing(),
 	}
@@ -132,7 +139,7 @@ func parseTerms(name string, spec *v1alpha1.KickPolicySpec) (Policy, field.Error
 		dependencies, more = parseSelector(discovery.DependencySelector, path.Child("dependencySelector"))
 		faults = append(faults, more...)
 	}
-	if len(faults) == 0 {
+	if faults = append(faults, parsed.parseReloader(discovery.Reloader, path.Child("reloader"))...); len(faults) == 0 {
 		parsed.SelectorsValid = true
 		parsed.workloads, parsed.dependencies = workloads, dependencies
 	}
@@ -173,7 +180,7 @@ func (p Policy) Covers(workload Workload) bool {
 	return p.SelectsKind(workload.Kind) && p.workloads.Matches(workload.Labels)
 }
 
-// SelectsWorkload reports whether the policy manages a workload. Under honor, an annotation has to switch the workload on.
+// SelectsWorkload reports whether the policy manages a workload. Under honor, an annotation or autoReloadAll has to switch it on.
 func (p Policy) SelectsWorkload(workload Workload) bool {
 	return p.Covers(workload) && (!p.Honors() || len(p.For(workload).asks) > 0)
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/utils/ptr"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
@@ -18,19 +20,40 @@ const SecretsNotFollowed = "KICK does not follow Secrets (the chart value follow
 
 // ask is what the annotations of a workload ask of one honoured tool.
 type ask struct {
-	tool v1alpha1.Tool
+	// reloader is nil for Wave.
+	reloader *foreign.Names
 	foreign.Triggers
 }
 
 // Honors reports whether the policy goes by the annotations of other tools.
 func (p Policy) Honors() bool { return len(p.honor) > 0 }
 
+// Renames reports whether the policy reads annotations of Reloader under other names.
+func (p Policy) Renames() bool { return p.renames }
+
+func (p *Policy) parseReloader(given *v1alpha1.ReloaderSettings, path *field.Path) (faults field.ErrorList) {
+	if settings := ptr.Deref(given, v1alpha1.ReloaderSettings{}); slices.Contains(p.honor, v1alpha1.Reloader) {
+		p.autoReloadAll, p.renames = settings.AutoReloadAll, len(settings.Annotations) > 0
+		p.reloader, faults = foreign.Renamed(settings.Annotations, path.Child("annotations"))
+	} else if given != nil {
+		faults = append(faults, field.Forbidden(path, "has no effect unless the policy honours Reloader; add Reloader to spec.discovery.honor"))
+	}
+	return faults
+}
+
 // For returns the policy as it applies to one workload. Only such a policy can judge sources.
 func (p Policy) For(workload Workload) Policy {
 	p.asks, p.owners = nil, workload.Owners
-	for _, tool := range p.honor {
-		if triggers := foreign.TriggersOf(tool, workload.Annotated()); triggers.Asked() {
-			p.asks = append(p.asks, ask{tool, triggers})
+	if p.reloader != nil {
+		triggers := p.reloader.Triggers(workload.Annotated(), p.autoReloadAll)
+		classes := p.FollowsCSI && triggers[v1alpha1.SecretProviderClass].Unasked
+		if triggers.Asked() || triggers[v1alpha1.Secret].Unasked || triggers[v1alpha1.ConfigMap].Unasked || classes {
+			p.asks = append(p.asks, ask{p.reloader, triggers})
+		}
+	}
+	if slices.Contains(p.honor, v1alpha1.Wave) {
+		if triggers := foreign.TriggersOf(v1alpha1.Wave, workload.Annotated()); triggers.Asked() {
+			p.asks = append(p.asks, ask{Triggers: triggers})
 		}
 	}
 	return p
@@ -41,8 +64,10 @@ type Omission int
 
 // The omissions. A later one is closer to counting.
 const (
-	// Unselected: the policy's dependencySelector does not select the source, or the policy follows no sources of its kind.
-	Unselected Omission = iota
+	// Unfollowed: the policy follows no sources of this kind.
+	Unfollowed Omission = iota
+	// Unselected: the policy's dependencySelector does not select the source.
+	Unselected
 	// Labelled: the source has the IgnoreLabel.
 	Labelled
 	// Unasked: the honoured annotations of the workload do not ask for the source.
@@ -58,9 +83,26 @@ const (
 // AdmitsSource reports whether changes of a source count for a policy that For has returned.
 func (p Policy) AdmitsSource(source Source) bool { return p.omission(source) == Admitted }
 
-// follows reports whether sources of a kind can count for the policy.
-func (p Policy) follows(kind v1alpha1.SourceKind) bool {
-	return kind != v1alpha1.Secret || !p.WithoutSecrets
+// Wants reports whether the policy's sourceKinds include a kind.
+func (p Policy) Wants(kind v1alpha1.SourceKind) bool {
+	return len(p.sourceKinds) == 0 || slices.Contains(p.sourceKinds, kind)
+}
+
+// Wants reports whether the sourceKinds of a policy that manages the workload include a kind.
+func (s Scope) Wants(kind v1alpha1.SourceKind) bool {
+	return s.any(func(p Policy) bool { return !p.OnlyRestrains && p.Wants(kind) })
+}
+
+// WhyUnfollowed says why no source of a kind counts for the policy. It is empty if such sources can count.
+func (p Policy) WhyUnfollowed(kind v1alpha1.SourceKind) string {
+	switch {
+	case !p.Wants(kind):
+		return "spec.discovery.sourceKinds leaves out this kind of source"
+	case kind == v1alpha1.Secret && p.WithoutSecrets:
+		return SecretsNotFollowed
+	default:
+		return ""
+	}
 }
 
 // CannotRead reports whether KICK knows nothing of the sources of a kind, not even whether they exist.
@@ -72,7 +114,9 @@ func (p Policy) omission(source Source) Omission {
 	switch {
 	case source.Labels[IgnoreLabel] == "true":
 		return Labelled
-	case p.OnlyRestrains || !p.follows(source.Kind) || !p.dependencies.Matches(source.Labels):
+	case p.OnlyRestrains || p.WhyUnfollowed(source.Kind) != "":
+		return Unfollowed
+	case !p.dependencies.Matches(source.Labels):
 		return Unselected
 	}
 	omission := Unasked
@@ -90,9 +134,9 @@ func (p Policy) omission(source Source) Omission {
 
 // omission takes a source that the workload declares to KICK as named.
 func (a ask) omission(source Source) Omission {
-	marked := source.Annotations[foreign.MatchAnnotation] == "true"
+	marked := a.reloader != nil && foreign.Mark(source.Annotations[a.reloader.Match])
 	switch {
-	case a.Excludes(source.Source), a.tool == v1alpha1.Reloader && source.Annotations[foreign.IgnoreAnnotation] == "true":
+	case a.Excludes(source.Source), a.reloader != nil && foreign.Mark(source.Annotations[a.reloader.Ignore]):
 		return Excluded
 	case source.Origin == deps.Declared, source.Origin == deps.Template && a.Fires(source.Source, marked), a.Names(source.Source):
 		return Admitted
@@ -146,7 +190,10 @@ func (s Scope) Searches(source deps.Source) bool {
 
 // FollowsCSI reports whether any policy restarts the workload for rotations by the Secrets Store CSI driver.
 func (s Scope) FollowsCSI() bool {
-	return s.followsCSI(func(a ask) bool { return a.Triggers[v1alpha1.SecretProviderClass].Asked() })
+	return s.followsCSI(func(a ask) bool {
+		classes := a.Triggers[v1alpha1.SecretProviderClass]
+		return classes.Asked() || classes.Unasked
+	})
 }
 
 // FollowsClass is FollowsCSI for the volumes of one SecretProviderClass.
@@ -161,12 +208,22 @@ func (s Scope) followsCSI(asked func(ask) bool) bool {
 // Misread says which annotations of a workload do not have the effect that their writer wants, under these policies.
 func Misread(policies []Policy, workload Workload) []string {
 	said := deps.Typos(workload.Annotations, workload.PodAnnotations)
-	for _, tool := range []v1alpha1.Tool{v1alpha1.Reloader, v1alpha1.Wave} {
-		honoring := Scope{Policies: policies}.Where(func(p Policy) bool { return slices.Contains(p.honor, tool) && p.Covers(workload) })
-		if honoring.Managed() {
-			csi := honoring.any(func(p Policy) bool { return p.FollowsCSI })
-			said = append(said, foreign.Unhonoured(tool, workload.Annotated(), csi)...)
+	var reloaders []*foreign.Names
+	csi, wave := false, false
+	for _, p := range policies {
+		if p.reloader != nil && p.Covers(workload) {
+			reloaders, csi = append(reloaders, p.reloader), csi || p.FollowsCSI
 		}
+		if slices.Contains(p.honor, v1alpha1.Wave) && p.Covers(workload) {
+			wave = true
+		}
+	}
+	for _, names := range reloaders {
+		known := func(complaint string) bool { return slices.Contains(said, complaint) }
+		said = append(said, slices.DeleteFunc(names.Unhonoured(workload.Annotated(), csi, reloaders...), known)...)
+	}
+	if wave {
+		said = append(said, foreign.UnhonouredOfWave(workload.Annotated())...)
 	}
 	return said
 }

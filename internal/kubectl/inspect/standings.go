@@ -43,12 +43,17 @@ func (s *standings) read(ctx context.Context, scopes *facts.Scopes, target *work
 	s.owners, s.warnings = target.Described().Owners, policy.Misread(policies, target.Described())
 	for _, p := range policies {
 		if !scope.Managed() && p.Honors() && p.Covers(target.Described()) {
-			s.warnings = append(s.warnings, p.Title()+" honours the annotations of other tools, and none of them switches the workload on")
+			s.warnings = append(s.warnings,
+				p.Title()+" honours the annotations of other tools, and none of them switches the workload on, or one switches it off")
 		}
 	}
 	for _, reference := range references {
 		if scope.CannotRead(reference.Kind) {
-			s.bySource[reference.Source] = explain.SourceState{Standing: explain.NotCovered, Detail: policy.SecretsNotFollowed}
+			detail := policy.SecretsNotFollowed
+			if !scope.Wants(reference.Kind) {
+				detail = omissions[policy.Unfollowed]
+			}
+			s.bySource[reference.Source] = explain.SourceState{Standing: explain.NotCovered, Detail: detail}
 			continue
 		}
 		key := source.Key{Namespace: target.Key.Namespace, Source: reference.Source}
@@ -108,6 +113,7 @@ func (s *standings) unmanaged() explain.SourceState {
 }
 
 var omissions = map[policy.Omission]string{
+	policy.Unfollowed: "the sourceKinds of the policies leave out its kind",
 	policy.Unselected: "no dependencySelector of the policies selects it",
 	policy.Unasked:    "the annotations that the policies honour do not ask for it",
 	policy.Excluded:   "an annotation of Reloader excludes or ignores it",

@@ -170,9 +170,7 @@ func (i *inventory) readSources(ctx context.Context, kind v1alpha1.SourceKind) (
 	found := metadataByName{}
 	keep := func(object client.Object) {
 		kept := *object.(*metav1.PartialObjectMetadata)
-		maps.DeleteFunc(kept.Annotations, func(name, _ string) bool { // Others may hold the content.
-			return name != foreign.MatchAnnotation && name != foreign.IgnoreAnnotation
-		})
+		maps.DeleteFunc(kept.Annotations, func(_, value string) bool { return !foreign.Mark(value) }) // Others may hold the content.
 		found[client.ObjectKeyFromObject(object)] = &kept
 	}
 	list, named := metadataList(corev1.SchemeGroupVersion, string(kind)), source.Metadata(kind)

@@ -66,7 +66,7 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 			target = o.Name + " -n " + o.namespace
 		}
 		return Restart{Summary: "KICK does not manage it", Remedy: command + " " + target}
-	case o.scope.CannotRead(u.reference.Kind):
+	case o.scope.CannotRead(u.reference.Kind) && o.scope.Wants(u.reference.Kind):
 		return Restart{Summary: "KICK does not follow Secrets", Remedy: "kubectl kick restart " + target}
 	case u.history.metadata.Labels[policy.IgnoreLabel] == "true":
 		return Restart{Summary: "the source has the label " + policy.IgnoreLabel, Remedy: "kubectl kick restart " + target}
