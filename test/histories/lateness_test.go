@@ -2,6 +2,7 @@ package histories
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -97,11 +98,24 @@ type debt struct {
 	// at is the time of the last change or wish that a Pod lacks.
 	at   time.Time
 	wish *wish
+	// target is that change, if no wish is owed.
+	target target
 }
 
 // newerThan reports whether the present template is too old to settle the debt.
 func (d debt) newerThan(w *workload) bool {
 	return d.at.After(w.changedAt.Add(tolerance)) && w.revised(d.at)
+}
+
+// asSeen moves a debt back to the change that KICK knows, if the content has since changed and changed back unseen.
+func (j *judge) asSeen(d debt) debt {
+	history := j.c.history[d.target.source]
+	for _, s := range j.datingsOf(d.target.source, d.target.version) {
+		if !s.first() && maps.Equal(part(history[s.previous].data, d.target.keys), part(d.target.data, d.target.keys)) {
+			d.at = history[s.previous].at
+		}
+	}
+	return d
 }
 
 // revised reports whether the present template had its revision before an instant.
@@ -118,12 +132,12 @@ func (j *judge) owed(w *workload, v view, lacks func(comparison) bool) debt {
 	failed := r != nil && r.Status.Phase == v1alpha1.PhaseFailed && w.failure != nil && (w.kicks.removed() || !v.atRest)
 	for _, o := range j.c.compare(pods, v) {
 		if !(failed && w.failure.covers(o.target)) && o.at.After(owed.at) && !o.fromCopy() && lacks(o) {
-			owed = debt{words: o.String(), at: o.at}
+			owed = debt{words: o.String(), at: o.at, target: o.target}
 		}
 	}
 	asked := w.wishIn(r)
 	if i := slices.IndexFunc(pods, asked.concerns); i >= 0 && len(v.rules) > 0 && !(failed && w.failure.wish == asked) {
-		owed = debt{fmt.Sprintf("Pod %s is older than the restart by hand", pods[i].name), latest(owed.at, asked.madeAt), asked}
+		owed = debt{words: fmt.Sprintf("Pod %s is older than the restart by hand", pods[i].name), at: latest(owed.at, asked.madeAt), wish: asked}
 	}
 	return owed
 }

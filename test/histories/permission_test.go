@@ -25,6 +25,9 @@ func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (
 		return since, false // The stamp is there, and a person replaces the Pods.
 	case w.leavesToRelease(v, owed):
 		return since, false
+	case w.leavesToRelease(v, j.asSeen(owed)):
+		j.excuse(changedBack, w, owed.at)
+		return since, false
 	case owed.wish == nil && w.mayLoop(owed.at, v.rules):
 		return since, false
 	case v.atRest:
