@@ -34,8 +34,8 @@ func (p Policy) Overrides(lenient Policy, workload Workload, now time.Time) (los
 		{manage && lenient.ByKey && !p.ByKey, Setting{"discovery.granularity", "Key"}},
 		{manage && lenient.ignoresGenerated && !p.ignoresGenerated, Setting{"discovery.generatedSources", "Ignore"}},
 		{manage && lenient.Honors() && !p.Honors(), Setting{"discovery.honor", strings.ReplaceAll(fmt.Sprint(lenient.honor), " ", ", ")}},
-		{manage && !lenient.follows(v1alpha1.Secret) && p.follows(v1alpha1.Secret), Setting{"discovery.sourceKinds", "[ConfigMap]"}},
-		{manage && !lenient.follows(v1alpha1.ConfigMap) && p.follows(v1alpha1.ConfigMap), Setting{"discovery.sourceKinds", "[Secret]"}},
+		{manage && !lenient.Wants(v1alpha1.Secret) && p.Wants(v1alpha1.Secret), Setting{"discovery.sourceKinds", "[ConfigMap]"}},
+		{manage && !lenient.Wants(v1alpha1.ConfigMap) && p.Wants(v1alpha1.ConfigMap), Setting{"discovery.sourceKinds", "[Secret]"}},
 	} {
 		if each.lost {
 			lost = append(lost, each.Setting)
