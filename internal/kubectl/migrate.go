@@ -29,9 +29,9 @@ func newMigrate(p *plugin) *cobra.Command {
 		Use:   "migrate",
 		Short: "Print the policies that replace annotations of Reloader and Wave",
 		Long: "Finds out which workloads Stakater Reloader and Wave restart, by their annotations and by the flags of Reloader, and\n" +
-			"prints the KickPolicies that take their place, as YAML that kubectl apply takes. Comments name what has no\n" +
-			"equivalent. Nothing is changed.\n\n" +
-			"With --honor it prints one ClusterKickPolicy that follows the annotations as they stand, so that no chart needs an\n" +
+			"prints the KickPolicies that take their place, as YAML that kubectl apply takes. Comments say where KICK acts\n" +
+			"otherwise. Nothing is changed.\n\n" +
+			"Prefer --honor: it prints one ClusterKickPolicy that follows the annotations as they stand, so that no chart needs an\n" +
 			"edit. With --honor and --namespace it prints a KickPolicy for that namespace.",
 		Example: "  kubectl kick migrate --honor > policy.yaml\n  kubectl kick migrate -n shop > policies.yaml\n  kubectl kick migrate -A",
 		Args:    cobra.NoArgs,
@@ -58,7 +58,9 @@ type migrationReader struct {
 }
 
 func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, error) {
-	cluster := migrate.Cluster{Reserved: m.KickNamespace, Namespaces: map[string]labels.Set{}}
+	cluster := migrate.Cluster{
+		Reserved: m.KickNamespace, Namespaces: map[string]labels.Set{}, Sources: map[string]map[deps.Source]migrate.Source{},
+	}
 	for _, read := range []func(context.Context, *migrate.Cluster) error{
 		m.managedWorkloads, m.unmanagedWorkloads, m.annotatedSources, m.reloaders, m.namespaceLabels, m.policies,
 	} {
@@ -71,16 +73,23 @@ func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, erro
 
 // policies lists the existing policies, whose names are taken.
 func (m migrationReader) policies(ctx context.Context, into *migrate.Cluster) error {
-	if installed, _ := m.Manager(ctx); m.everywhere && installed.Watches(metav1.NamespaceAll) { // KICK may not be installed yet.
+	installed, _ := m.Manager(ctx) // KICK may not be installed yet.
+	into.Watches, into.Whole = installed.Watches, m.everywhere && installed.Watches(metav1.NamespaceAll)
+	into.WithoutSecrets = installed.WithoutSecrets()
+	if into.Whole {
 		var existing v1alpha1.ClusterKickPolicyList
 		if err := m.listIfAllowed(ctx, "ClusterKickPolicies ("+installed.PolicyReaderRemedy()+")", &existing); err != nil {
 			return err
 		}
-		into.Whole, into.ClusterPolicies = true, existing.Items
+		for i := range existing.Items {
+			into.Policies = append(into.Policies, &existing.Items[i])
+		}
 	}
 	var policies v1alpha1.KickPolicyList
 	err := m.listIfAllowed(ctx, "KickPolicies that exist", &policies)
-	into.Policies = policies.Items
+	for i := range policies.Items {
+		into.Policies = append(into.Policies, &policies.Items[i])
+	}
 	return err
 }
 
@@ -116,10 +125,12 @@ func (m migrationReader) annotatedSources(ctx context.Context, into *migrate.Clu
 			return err
 		}
 		for i := range list.Items {
-			into.Sources = append(into.Sources, migrate.Source{
-				Namespace: list.Items[i].Namespace, Source: deps.Source{Kind: kind, Name: list.Items[i].Name},
-				Labels: list.Items[i].Labels, Annotations: list.Items[i].Annotations,
-			})
+			item := &list.Items[i]
+			if into.Sources[item.Namespace] == nil {
+				into.Sources[item.Namespace] = map[deps.Source]migrate.Source{}
+			}
+			key := deps.Source{Kind: kind, Name: item.Name}
+			into.Sources[item.Namespace][key] = migrate.Source{Labels: item.Labels, Annotations: item.Annotations}
 		}
 	}
 	return nil
@@ -186,7 +197,13 @@ func unmanagedWorkload(object *unstructured.Unstructured, path []string) (migrat
 		found.Kind, found.Name = owner.Kind, owner.Name
 	}
 	if kind, _, _ := unstructured.NestedString(object.Object, "spec", "workloadRef", "kind"); kind == string(v1alpha1.Deployment) {
-		found.Lender, _, _ = unstructured.NestedString(object.Object, "spec", "workloadRef", "name")
+		found.Referenced, _, _ = unstructured.NestedString(object.Object, "spec", "workloadRef", "name")
+	}
+	steps, _, _ := unstructured.NestedSlice(object.Object, "spec", "strategy", "canary", "steps")
+	_, blueGreen, _ := unstructured.NestedMap(object.Object, "spec", "strategy", "blueGreen")
+	found.Staged, found.Replicas = len(steps) > 0 || blueGreen, 1
+	if replicas, set, _ := unstructured.NestedInt64(object.Object, "spec", "replicas"); set {
+		found.Replicas = replicas
 	}
 	var parsed corev1.PodTemplateSpec
 	template, _, err := unstructured.NestedMap(object.Object, path...)

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/test/internal/argo"
 )
 
 var _ = Describe("kubectl kick migrate", func() {
@@ -22,7 +23,7 @@ var _ = Describe("kubectl kick migrate", func() {
 		rolledOut(ctx, w, free)
 		out, complaints, err := kick(ctx, append([]string{"migrate", "-n", namespace}, member(ctx, namespace, "victor", "view")...)...)
 		Expect(err).NotTo(HaveOccurred(), complaints)
-		Expect(out).To(And(ContainSubstring("deployment/web"), ContainSubstring("the Secret licence is named")))
+		Expect(out).To(And(ContainSubstring("deployment/web"), ContainSubstring("annotations name sources")))
 		Expect(complaints).To(And(ContainSubstring("Not seen: the flags of Reloader"),
 			ContainSubstring("Not seen: annotations of Secrets")))
 		kubectl(ctx, "apply", "-f", rawManifest(out))
@@ -57,9 +58,45 @@ var _ = Describe("kubectl kick migrate", func() {
 			})
 		create(ctx, secret(namespace, "db", "1"), info, all, out, rollout)
 		printed := shows(ctx, "migrate", "-n", namespace)
-		Expect(printed).To(And(ContainSubstring("--auto-reload-all"), ContainSubstring("rollout/front: a policy restarts a Rollout only")))
+		Expect(printed).To(And(ContainSubstring("is uninstalled"), ContainSubstring("rollout/front: these policies restart no Rollout")))
 		kubectl(ctx, "apply", "-f", rawManifest(printed))
 		settled(ctx, &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reload"}}, 1, 1)
 		Expect(shows(ctx, "migrate", "-n", namespace)).To(Equal(printed), "what is applied already keeps its name")
 	}, NodeTimeout(patience*2))
 })
+
+// itTakesOverFromReloader runs among the specs that have the CRD of Rollouts.
+func itTakesOverFromReloader() {
+	It("with one Pod restarts under the policy of migrate --honor, as does every workload that has not opted out", func(ctx SpecContext) {
+		namespace := newNamespace(ctx)
+		source, template := secret(namespace, "db", "1"), deployment(namespace, "web", envFromSecret("db"))
+		shared, plain := secret(namespace, "shared", "1"), deployment(namespace, "plain", envFromSecret("shared"))
+		out := withAnnotations(deployment(namespace, "out", envFromSecret("shared")), "example.com/auto", "false")
+		waved := withAnnotations(deployment(namespace, "waved"), "wave.pusher.com/update-on-config-change", "true")
+		reloader := withAnnotations(deployment(namespace, "reloader"), "example.com/auto", "false")
+		container := &reloader.Spec.Template.Spec.Containers[0]
+		container.Image = "ghcr.io/stakater/reloader:v2.0.0"
+		container.Args = []string{"--is-Argo-Rollouts=true", "--auto-annotation=example.com/auto", "--resources-to-ignore=configmaps"}
+		container.Env = []corev1.EnvVar{{Name: "AUTO_RELOAD_ALL", Value: "true"}, {Name: "ALERT_ON_RELOAD", Value: "true"}}
+		create(ctx, source, shared, plain, out, waved, reloader)
+		DeferCleanup(func(ctx SpecContext) { Expect(k8s.Delete(ctx, reloader)).To(Succeed()) }, NodeTimeout(patience))
+		rolledOut(ctx, plain, out)
+		r := playRollout(ctx, argo.Like(template, 1), template)
+
+		whole := shows(ctx, "migrate", "--honor")
+		Expect(kubectl(ctx, "apply", "--dry-run=server", "-f", rawManifest(whole))).To(ContainSubstring("clusterkickpolicy.kick.dev/reload-2"))
+		printed := shows(ctx, "migrate", "--honor", "-n", namespace)
+		Expect(printed).To(And(ContainSubstring("rollout/web: downtime"), ContainSubstring("kind: KickNotification")))
+		kubectl(ctx, "apply", "-f", rawManifest(printed))
+		settled(ctx, &v1alpha1.KickPolicy{ObjectMeta: metadata(namespace, "reload")}, 3, 2)
+		Expect(shows(ctx, "migrate", "--honor", "-n", namespace)).To(Equal(printed), "what is applied already keeps its name")
+		barrier(ctx, namespace)
+		nextSecond()
+		rewrite(ctx, source, "2")
+		r.restartsOnce(ctx)
+		rewrite(ctx, shared, "2")
+		reached(ctx, v1alpha1.PhaseSucceeded, plain)
+		restarted(ctx, 1, plain)
+		restarted(ctx, 0, out)
+	}, NodeTimeout(patience*3))
+}

@@ -45,6 +45,7 @@ var _ = Describe("An Argo Rollout", Ordered, ContinueOnFailure, func() {
 		itRestartsRollouts()
 		itHoldsRollouts()
 		itSoaksRollouts()
+		itTakesOverFromReloader()
 		itSparesTheDeploymentOfARollout()
 
 		It("may lose its CRD in the middle of a restart", func(ctx SpecContext) {

@@ -17,38 +17,62 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
 
-// checkOtherTools says when Reloader or Wave runs beside KICK, and which workloads each change then restarts twice.
+// checkOtherTools says when Reloader or Wave runs beside KICK, which workloads a change may then restart twice, and what
+// Reloader has left paused.
 func checkOtherTools(ctx context.Context, e *examination) {
 	all, err := (&workload.Client{Live: e.Client}).InNamespace(ctx, metav1.NamespaceAll)
 	if err != nil {
 		return // The check of the manifests has reported it.
 	}
+	var deployments []*appsv1.Deployment
 	for _, w := range all {
-		deployment, is := w.Object().(*appsv1.Deployment)
-		if !is || deployment.Status.Replicas == 0 {
-			continue
+		if deployment, is := w.Object().(*appsv1.Deployment); is {
+			deployments = append(deployments, deployment)
 		}
-		switch {
-		case migrate.IsReloader(deployment):
-			reloader, _ := migrate.Running(deployment) // Flags that do not parse leave the defaults.
-			e.beside(ctx, v1alpha1.Reloader, deployment, all, func(w *workload.Workload) bool {
+	}
+	var infos corev1.ConfigMapList
+	_ = e.Client.List(ctx, &infos, client.MatchingFields{"metadata.name": migrate.Info}) // The Deployments suffice without it.
+	reloaders := migrate.Find(ctx, e.Client, infos.Items, deployments, true)
+	for i := range reloaders {
+		if reloader := &reloaders[i]; reloader.Deployment != nil {
+			e.beside(ctx, v1alpha1.Reloader, reloader.Deployment, all, func(w *workload.Workload) bool {
 				var namespace corev1.Namespace
 				if reloader.SelectsNamespaces() {
 					_ = e.Client.Get(ctx, client.ObjectKey{Name: w.Key.Namespace}, &namespace) // Unknown labels count as selected.
 				}
 				return reloader.Restarts(migrate.WorkloadOf(w), namespace.Labels)
 			})
-		case migrate.IsWave(deployment):
-			e.beside(ctx, v1alpha1.Wave, deployment, all, func(w *workload.Workload) bool {
-				return foreign.TriggersOf(v1alpha1.Wave, w.Described().Annotated()).Asked()
-			})
 		}
+	}
+	for _, deployment := range deployments {
+		if migrate.IsWave(deployment) {
+			e.beside(ctx, v1alpha1.Wave, deployment, all, func(w *workload.Workload) bool { return migrate.WorkloadOf(w).Waved() })
+		}
+	}
+	e.pausedByReloader(all, append(reloaders, migrate.Reloader{Names: foreign.Usual()}))
+}
+
+// pausedByReloader names the Deployments that only Reloader would resume.
+func (e *examination) pausedByReloader(all []*workload.Workload, reloaders []migrate.Reloader) {
+	var paused []string
+	for _, w := range all {
+		seen := migrate.WorkloadOf(w)
+		if slices.ContainsFunc(reloaders, func(r migrate.Reloader) bool { return r.HasPaused(seen) }) {
+			paused = append(paused, located(w.Key))
+		}
+	}
+	if slices.Sort(paused); len(paused) > 0 {
+		e.found(Warning, "run: kubectl rollout resume deployment/NAME -n NAMESPACE",
+			"Reloader has paused %s; without Reloader nothing resumes it, and KICK restarts no paused Deployment", words.Some(paused))
 	}
 }
 
 func (e *examination) beside(
 	ctx context.Context, tool v1alpha1.Tool, runs *appsv1.Deployment, all []*workload.Workload, restarts func(*workload.Workload) bool,
 ) {
+	if runs.Status.Replicas == 0 {
+		return
+	}
 	var shared []string
 	for _, w := range all {
 		policies, read := e.policiesIn(ctx, w.Key.Namespace)

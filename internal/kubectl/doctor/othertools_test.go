@@ -47,3 +47,15 @@ func TestTheDoctorSaysWhenBothToolsRun(t *testing.T) {
 		}
 	}
 }
+
+func TestTheDoctorNamesADeploymentThatReloaderLeftPaused(t *testing.T) {
+	for annotation, want := range map[string]bool{"deployment.reloader.stakater.com/paused-at": true, "other": false} {
+		h, web := healthy(t), named(&appsv1.Deployment{}, "shop", "web")
+		web.Annotations, web.Spec.Paused = map[string]string{annotation: "2026-01-01T00:00:00Z"}, true
+		h.objects = append(h.objects, web)
+		said := fmt.Sprint(doctor.Examine(t.Context(), h.input(t)))
+		if strings.Contains(said, "Reloader has paused deployment/web in namespace shop") != want {
+			t.Errorf("%s: says %s", annotation, said)
+		}
+	}
+}

@@ -8,9 +8,6 @@ import (
 )
 
 func TestAReloaderThatRestartsEverythingBecomesOneObject(t *testing.T) {
-	in := func(namespace string) func(*migrate.Workload) {
-		return func(w *migrate.Workload) { w.Namespace = namespace }
-	}
 	cluster := migrate.Cluster{
 		Whole: true, Reloaders: []migrate.Reloader{published(t, `{"autoReloadAll": true, "namespacesToIgnore": ["kube-system"]}`)},
 		Workloads: []migrate.Workload{workload("Deployment", "web", nil, in("shop")), workload("Deployment", "web", nil, in("bank"))},
@@ -19,11 +16,11 @@ func TestAReloaderThatRestartsEverythingBecomesOneObject(t *testing.T) {
 		t.Helper()
 		printed := written(t, cluster)
 		if strings.Count(printed, "kind: ClusterKickPolicy") != 1 || strings.Count(printed, "kind: KickPolicy") != policies ||
-			!strings.Contains(strings.Join(strings.Fields(printed), " "), "operator: NotIn values: "+excluded) {
+			!strings.Contains(printed, "operator: NotIn, values: "+excluded) {
 			t.Errorf("want one cluster policy without %s, and %d others:\n%s", excluded, policies, printed)
 		}
 	}
-	expect(0, "- kube-system")
+	expect(0, "[kube-system]")
 	cluster.Workloads = append(cluster.Workloads, workload("Deployment", "vault", set{auto: "false"}, in("bank")))
-	expect(1, "- bank - kube-system")
+	expect(1, "[bank, kube-system]")
 }

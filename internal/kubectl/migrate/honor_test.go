@@ -1,9 +1,11 @@
 package migrate_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -13,11 +15,8 @@ import (
 )
 
 func TestTheOutputOfAMigrationThatHonours(t *testing.T) {
-	in := func(namespace string) func(*migrate.Workload) {
-		return func(w *migrate.Workload) { w.Namespace = namespace }
-	}
-	borrowing := func(lender string) func(*migrate.Workload) {
-		return func(w *migrate.Workload) { w.Lender = lender }
+	borrowing := func(name string) func(*migrate.Workload) {
+		return func(w *migrate.Workload) { w.Referenced = name }
 	}
 	web, class := workload("Deployment", "web", set{auto: "true"}), deps.Source{Kind: v1alpha1.SecretProviderClass, Name: "vault"}
 	for name, c := range map[string]migrate.Cluster{
@@ -46,11 +45,87 @@ func TestTheOutputOfAMigrationThatHonours(t *testing.T) {
 		"honor-webhook": {Whole: true, Reloaders: []migrate.Reloader{published(t, `{"webhookUrl": "x"}`)}, Workloads: []migrate.Workload{web}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var out strings.Builder
-			if err := migrate.Honoring(c).WriteYAML(&out); err != nil {
-				t.Fatal(err)
-			}
-			golden.Compare(t, name, out.String())
+			golden.Compare(t, name, yamlOf(t, migrate.Honoring(c)))
 		})
+	}
+}
+
+func rollout(replicas int64, staged bool) func(*migrate.Workload) {
+	return func(w *migrate.Workload) { w.Kind, w.Replicas, w.Staged = "Rollout", replicas, staged }
+}
+
+func TestEachDifferenceNamesOnlyTheWorkloadsThatItConcerns(t *testing.T) {
+	const strategy, exclude = "reloader.stakater.com/rollout-strategy", "secrets.exclude.reloader.stakater.com/reload"
+	on := set{auto: "true"}
+	web := func(annotations set, edits ...func(*migrate.Workload)) migrate.Workload {
+		return workload("Deployment", "web", annotations, edits...)
+	}
+	for name, tc := range map[string]struct {
+		image, flag string
+		workload    migrate.Workload
+		text        string
+		said        bool
+	}{
+		"one replica":                {one, "--is-Argo-Rollouts=true", web(on, rollout(1, false)), "rollout/web: downtime", true},
+		"two replicas":               {one, "--is-Argo-Rollouts=true", web(on, rollout(2, false)), "downtime at", false},
+		"steps":                      {one, "--is-Argo-Rollouts=true", web(on, rollout(2, true)), "rollout/web: Reloader sends a change through", true},
+		"steps that Reloader skips":  {one, "--is-Argo-Rollouts=true", web(set{auto: "true", strategy: "restart"}, rollout(2, true)), "canary steps", false},
+		"Rollouts by the flag alone": {one, "--is-Argo-Rollouts=true", web(nil), "DaemonSet, Rollout]", true},
+		"deletions":                  {one, "--reload-on-delete=true", web(on), "web: KICK does not restart when a source is deleted", true},
+		"deletions under Wave":       {one, "", web(set{wave: "true"}), "web: KICK does not restart when a source is deleted", true},
+		"no deletions":               {one, "", web(on), "is deleted", false},
+		"creations":                  {one, "", web(on), "web: creating a source counts", true},
+		"creations under both":       {one, "--reload-on-create=true", web(on), "creating a source", false},
+		"the keys of Wave":           {one, "", web(set{wave: "true"}), "granularity: Key, honor: [Wave]", true},
+		"a lenient word, version 1":  {one, "", web(set{auto: "True"}), "version 2", false},
+		"a lenient word, version 2":  {two, "", web(set{auto: "True"}), "web: KICK reads annotations as Reloader 1 does", true},
+		"a plain word, version 2":    {two, "", web(on), "version 2", false},
+		"an exclusion apart":         {two, "", web(set{exclude: "db"}, onTemplate(on)), "web: KICK reads annotations as Reloader 1 does", true},
+	} {
+		reloaders := installation{image: tc.image, args: []string{tc.flag}}.find(t)
+		printed := yamlOf(t, migrate.Honoring(migrate.Cluster{Whole: true, Reloaders: reloaders, Workloads: []migrate.Workload{tc.workload}}))
+		if strings.Contains(says(printed), tc.text) != tc.said {
+			t.Errorf("%s: want %q said: %t\n%s", name, tc.text, tc.said, printed)
+		}
+	}
+}
+
+func TestNoModePromisesToRestartADeploymentBehindAWorkloadRef(t *testing.T) {
+	front := workload("Rollout", "front", nil, func(w *migrate.Workload) { w.Referenced = "web" })
+	c := migrate.Cluster{Workloads: []migrate.Workload{workload("Deployment", "web", set{auto: "true"}), front}}
+	for _, printed := range []string{written(t, c), yamlOf(t, migrate.Honoring(c))} {
+		if strings.Contains(printed, "For deployment/web") || !strings.Contains(printed, "deployment/web: KICK never restarts") {
+			t.Error(printed)
+		}
+	}
+}
+
+func TestFiftyAnnotatedWorkloadsFitOnTwoScreens(t *testing.T) {
+	on := set{auto: "true"}
+	mix := []migrate.Workload{
+		workload("Deployment", "", on), workload("StatefulSet", "", set{secret: "db,tls-.*"}), workload("Deployment", "", set{auto: "true", pause: "5m"}),
+		workload("", "", on, rollout(1, false)), workload("", "", on, rollout(3, true)), workload("CronJob", "", on), workload("Job", "", on),
+		workload("DaemonSet", "", set{wave: "true"}), workload("Deployment", "", set{auto: "yes"}), workload("Deployment", "", set{search: "true"}),
+	}
+	c := migrate.Cluster{Whole: true, Reloaders: installation{
+		image: two, args: []string{"--is-Argo-Rollouts=true", "--reload-on-delete=true", "--namespaces-to-ignore=lab", "--shiny"},
+		env: []corev1.EnvVar{{Name: "ALERT_ON_RELOAD", Value: "true"}},
+	}.find(t)}
+	for i := range 50 {
+		w := mix[i%len(mix)]
+		w.Namespace, w.Name = fmt.Sprintf("team-%02d", i%17), fmt.Sprintf("checkout-api-%02d", i)
+		c.Workloads = append(c.Workloads, w)
+	}
+	c.Workloads[2].Paused, c.Workloads[2].Annotations = true, set{auto: "true", "deployment.reloader.stakater.com/paused-at": "then"}
+	printed := yamlOf(t, migrate.Honoring(c))
+	golden.Compare(t, "honor-fifty", printed)
+	lines := strings.Split(printed, "\n")
+	if len(lines) > 100 || !strings.HasPrefix(printed, "# Run first:\n#   kubectl rollout resume") {
+		t.Errorf("%d lines, or the commands are not at the top", len(lines))
+	}
+	for _, line := range lines {
+		if len(line) > 120 {
+			t.Errorf("too long: %s", line)
+		}
 	}
 }

@@ -1,9 +1,10 @@
 // Package migrate finds the workloads that Stakater Reloader and Wave restart, and writes KickPolicies to replace these
-// tools. It also lists the settings that have no equivalent.
+// tools. It also says where KICK will act otherwise.
 package migrate
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -21,19 +22,26 @@ import (
 type Cluster struct {
 	// Workloads holds every workload of the namespaces, so that no policy selects one by accident.
 	Workloads []Workload
-	// Sources are the Secrets and ConfigMaps whose metadata may be seen.
-	Sources []Source
-	// Reloaders are the installations of Reloader. Without any, Assumed stands for them.
+	// Sources are the Secrets and ConfigMaps whose metadata may be seen, by namespace.
+	Sources map[string]map[deps.Source]Source
+	// Reloaders are the installations of Reloader. Without any, its defaults are assumed.
 	Reloaders []Reloader
 	// Namespaces has the labels of the namespaces, as far as they may be seen.
 	Namespaces map[string]labels.Set
-	// Policies are the existing KickPolicies.
-	Policies []v1alpha1.KickPolicy
-	// Whole is true if the migration sees all namespaces and may use a ClusterKickPolicy. ClusterPolicies are the existing ones.
-	Whole           bool
-	ClusterPolicies []v1alpha1.ClusterKickPolicy
-	// Reserved is KICK's own namespace, in which it manages nothing.
+	// Policies are the existing policies of both kinds.
+	Policies []v1alpha1.Policy
+	// Whole is true if the migration sees all namespaces and may use a ClusterKickPolicy.
+	Whole bool
+	// Reserved is KICK's own namespace, in which it manages nothing. Watches is nil if KICK watches all namespaces.
 	Reserved string
+	Watches  func(namespace string) bool
+	// WithoutSecrets is true if KICK runs without permission on Secrets.
+	WithoutSecrets bool
+}
+
+func (c Cluster) manages(namespace string) bool {
+	watched := c.Watches == nil || c.Watches(namespace)
+	return watched && namespace != c.Reserved
 }
 
 // Workload holds the fields that a migration needs. KICK may not support its kind.
@@ -49,8 +57,12 @@ type Workload struct {
 	Consumes []deps.Source
 	// Paused is true for a Deployment whose template is not rolled out.
 	Paused bool
-	// Lender names the Deployment whose template a Rollout runs by its workloadRef.
-	Lender string
+	// Referenced names the Deployment of a Rollout's workloadRef. That Deployment has the Rollout in runBy.
+	Referenced string
+	runBy      *Workload
+	// Replicas is the size of a Rollout. Staged is true if it has canary steps or a blue-green strategy.
+	Replicas int64
+	Staged   bool
 }
 
 // WorkloadOf takes the fields from a workload that was read from the API server.
@@ -70,14 +82,14 @@ func (w Workload) restartable() bool {
 	return slices.Contains(policy.KindsOf(&v1alpha1.Discovery{}), v1alpha1.WorkloadKind(w.Kind))
 }
 
-func (w Workload) described() policy.Workload {
-	return policy.Workload{
-		Namespace: w.Namespace, Kind: v1alpha1.WorkloadKind(w.Kind), Labels: w.Labels,
-		Annotations: w.Annotations, PodAnnotations: w.TemplateAnnotations,
-	}
-}
+func (w Workload) located() string { return w.Namespace + "/" + w.String() }
 
-func (w Workload) annotated() foreign.Annotated { return w.described().Annotated() }
+// Waved reports whether Wave restarts the workload.
+func (w Workload) Waved() bool { return w.restartable() && w.Annotations[foreign.WaveUpdate] == "true" }
+
+func (w Workload) annotated() foreign.Annotated {
+	return foreign.Annotated{Namespace: w.Namespace, Own: w.Annotations, Pod: w.TemplateAnnotations}
+}
 
 func has(annotations map[string]string, name string) bool {
 	_, ok := annotations[name]
@@ -86,120 +98,56 @@ func has(annotations map[string]string, name string) bool {
 
 // Source is the metadata of a Secret or ConfigMap.
 type Source struct {
-	Namespace string
-	deps.Source
-	Labels      map[string]string
+	Labels      labels.Set
 	Annotations map[string]string
 }
 
-// Migration is the result: a plan for each namespace.
+// Migration is the result: commands, differences and policies.
 type Migration struct {
-	// Notes are about Reloader as a whole.
-	Notes []string
-	// Everywhere is the policy of all namespaces that need none of their own, nil for none.
-	Everywhere *v1alpha1.ClusterKickPolicy
-	Plans      []Plan
-	// honors is true if the policies go by the annotations.
-	honors bool
+	Cluster
+	// honors is true if the policies go by the annotations. alerts is true if a Reloader sends messages.
+	honors, alerts bool
+	// before are the commands to run first.
+	before      []string
+	differences []*difference
+	kinds       map[string]*difference
+	policies    []printed
 }
 
-// Plan for one namespace.
-type Plan struct {
-	Namespace string
-	Policies  []Policy
-	// Labels are the kubectl label commands that the policies depend on.
-	Labels []string
-	// Gaps lists the settings that have no equivalent or work differently.
-	Gaps []string
-}
-
-// Policy with the workloads it is for.
-type Policy struct {
-	Object *v1alpha1.KickPolicy
-	Covers []string
-}
-
-// Of makes a plan for each namespace that needs a policy or has a gap.
-func Of(c Cluster) Migration {
-	if len(c.Reloaders) == 0 {
-		c.Reloaders = []Reloader{Assumed()}
-	}
-	namespaces := c.byNamespace()
-	var migration Migration
-	for _, r := range c.Reloaders {
-		migration.Notes = append(migration.Notes, r.notes()...)
-	}
-	for _, namespace := range slices.Sorted(maps.Keys(namespaces)) {
-		if plan := c.planOf(namespace, namespaces[namespace]); len(plan.Policies) > 0 || len(plan.Gaps) > 0 {
-			migration.Plans = append(migration.Plans, plan)
+// begin sorts the workloads, gives each Rollout with a workloadRef the template that it runs, and compares the tools.
+func begin(c Cluster, honors bool) *Migration {
+	byName := func(a, b Workload) int { return cmp.Compare(a.located(), b.located()) }
+	c.Workloads = slices.SortedStableFunc(slices.Values(c.Workloads), byName)
+	for i := range c.Workloads {
+		rollout := &c.Workloads[i]
+		if rollout.Referenced == "" {
+			continue
+		}
+		name := rollout.Namespace + "/deployment/" + rollout.Referenced
+		if j := slices.IndexFunc(c.Workloads, func(w Workload) bool { return w.located() == name }); j >= 0 {
+			rollout.TemplateAnnotations, rollout.Consumes = c.Workloads[j].TemplateAnnotations, c.Workloads[j].Consumes
+			c.Workloads[j].runBy = rollout
 		}
 	}
-	if c.Whole && len(c.Reloaders) == 1 && c.Reloaders[0].restartsEverything() {
-		migration.foldIntoOne(c, namespaces)
+	if len(c.Reloaders) == 0 {
+		c.Reloaders = []Reloader{assumed(c.Workloads)}
 	}
-	return migration
+	m := &Migration{Cluster: c, honors: honors, kinds: map[string]*difference{}}
+	m.compare()
+	return m
 }
 
-// byNamespace groups the workloads, and sorts each group.
-func (c Cluster) byNamespace() map[string][]Workload {
+// byNamespace yields the workloads of each namespace, in the order of the namespaces.
+func (c Cluster) byNamespace() iter.Seq2[string, []Workload] {
 	namespaces := map[string][]Workload{}
-	byName := func(a, b Workload) int { return cmp.Compare(a.String(), b.String()) }
-	for _, w := range slices.SortedStableFunc(slices.Values(c.Workloads), byName) {
+	for _, w := range c.Workloads {
 		namespaces[w.Namespace] = append(namespaces[w.Namespace], w)
 	}
-	return namespaces
-}
-
-func (c Cluster) planOf(name string, all []Workload) Plan {
-	here := c.namespace(name)
-	var said gaps
-	groups := map[terms][]Workload{}
-	var covered []verdict
-	for _, w := range all {
-		outcome := here.judge(w)
-		if outcome.covered && name == c.Reserved {
-			outcome = verdict{gaps: []string{"KICK manages nothing in its own namespace, so no policy selects it"}}
-		}
-		said.add(w.String(), outcome.gaps...)
-		if outcome.covered {
-			groups[outcome.terms] = append(groups[outcome.terms], w)
-			covered = append(covered, outcome)
+	return func(yield func(string, []Workload) bool) {
+		for _, name := range slices.Sorted(maps.Keys(namespaces)) {
+			if !yield(name, namespaces[name]) {
+				return
+			}
 		}
 	}
-	plan := Plan{Namespace: name}
-	if len(covered) > 0 {
-		plan.Policies, plan.Labels = here.cover(groups, all)
-		plan.Labels = append(plan.Labels, here.leaveOut(covered, &said)...)
-	}
-	plan.Gaps = said.lines()
-	return plan
-}
-
-// gaps groups workloads and sources by remark, so that each remark appears once.
-type gaps struct {
-	texts []string
-	of    map[string][]string
-}
-
-func (g *gaps) add(name string, texts ...string) {
-	for _, text := range texts {
-		names, said := g.of[text]
-		if !said {
-			g.texts = append(g.texts, text)
-		}
-		if g.of == nil {
-			g.of = map[string][]string{}
-		}
-		if !slices.Contains(names, name) {
-			g.of[text] = append(names, name)
-		}
-	}
-}
-
-func (g *gaps) lines() []string {
-	lines := make([]string, len(g.texts))
-	for i, text := range g.texts {
-		lines[i] = strings.Join(g.of[text], ", ") + ": " + text
-	}
-	return lines
 }

@@ -54,24 +54,31 @@ func reads(sources ...deps.Source) func(*migrate.Workload) {
 	return func(w *migrate.Workload) { w.Consumes = sources }
 }
 
-func source(kind v1alpha1.SourceKind, name string, annotations set) migrate.Source {
-	return migrate.Source{Namespace: "shop", Source: deps.Source{Kind: kind, Name: name}, Annotations: annotations}
+func in(namespace string) func(*migrate.Workload) {
+	return func(w *migrate.Workload) { w.Namespace = namespace }
 }
 
-// published is a Reloader that has these options, as JSON.
+type sources = map[string]map[deps.Source]migrate.Source
+
+func secretNamed(name string) deps.Source { return deps.Source{Kind: v1alpha1.Secret, Name: name} }
+
+var settings = deps.Source{Kind: v1alpha1.ConfigMap, Name: "settings"}
+
+// published is a running Reloader 1 that has published these options, as JSON.
 func published(t *testing.T, options string) migrate.Reloader {
 	t.Helper()
-	r, err := migrate.Published("reloader", options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
+	return installation{image: one, info: set{"reloaderOptions": options}}.find(t)[0]
 }
 
 func written(t *testing.T, c migrate.Cluster) string {
 	t.Helper()
+	return yamlOf(t, migrate.Of(c))
+}
+
+func yamlOf(t *testing.T, m *migrate.Migration) string {
+	t.Helper()
 	var out strings.Builder
-	if err := migrate.Of(c).WriteYAML(&out); err != nil {
+	if err := m.WriteYAML(&out); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
@@ -137,7 +144,7 @@ func TestTheOutputOfAMigration(t *testing.T) {
 		}},
 		"named sources": {
 			Workloads: []migrate.Workload{workload("Deployment", "web", set{secret: "d.*, licence"})},
-			Sources:   []migrate.Source{source(v1alpha1.Secret, "db", nil), source(v1alpha1.Secret, "dns", nil)},
+			Sources:   sources{"shop": {secretNamed("db"): {}, secretNamed("dns"): {}}},
 		},
 		"a pause": {Workloads: []migrate.Workload{
 			workload("Deployment", "web", set{auto: "true", pause: "5m"}), workload("Deployment", "api", set{auto: "true"}),
@@ -153,10 +160,10 @@ func TestTheOutputOfAMigration(t *testing.T) {
 		}},
 		"ignored sources": {
 			Workloads: []migrate.Workload{workload("Deployment", "web", set{auto: "true"})},
-			Sources: []migrate.Source{
-				source(v1alpha1.Secret, "noise", set{"reloader.stakater.com/ignore": "true"}),
-				source(v1alpha1.Secret, "db", set{"reloader.stakater.com/ignore": "yes"}),
-			},
+			Sources: sources{"shop": {
+				secretNamed("noise"): {Annotations: set{"reloader.stakater.com/ignore": "true"}},
+				secretNamed("db"):    {Annotations: set{"reloader.stakater.com/ignore": "yes"}},
+			}},
 		},
 		"whatever is not left out": {
 			Reloaders: []migrate.Reloader{published(t, `{"autoReloadAll": true}`)},

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
+	"path"
+	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -26,6 +28,10 @@ type terms struct {
 	pause time.Duration
 	// sources is the dependency selector as text, empty for all sources.
 	sources string
+	// kind is the only kind of source that counts, empty for both.
+	kind v1alpha1.SourceKind
+	// keys is true if only the keys count that a container names, as for Wave.
+	keys bool
 }
 
 // compare sorts the catch-all terms last, so that their policy can exclude the workloads of the others.
@@ -36,50 +42,25 @@ func (t terms) compare(other terms) int {
 		}
 		return -1
 	}
-	return cmp.Or(cmp.Compare(t.pause, other.pause), cmp.Compare(t.sources, other.sources))
+	return cmp.Or(cmp.Compare(t.pause, other.pause), cmp.Compare(fmt.Sprint(t), fmt.Sprint(other)))
 }
 
-// cover makes a policy for each group of workloads, and the commands to run before applying them.
-func (p place) cover(groups map[terms][]Workload, all []Workload) (made []Policy, commands []string) {
-	selection := selection{namespace: p.name, given: map[string]string{}}
-	for _, agreed := range slices.SortedFunc(maps.Keys(groups), terms.compare) {
-		chosen := groups[agreed]
-		var covers []string
-		for _, w := range chosen {
-			covers = append(covers, w.String())
-		}
-		others := slices.DeleteFunc(slices.Clone(all), func(w Workload) bool {
-			return !w.restartable() || slices.Contains(covers, w.String())
-		})
-		object := agreed.policy(p.name)
-		if agreed.rest {
-			object.Spec.Discovery.WorkloadSelector = selection.allBut(others, chosen)
-		} else {
-			object.Spec.Discovery.WorkloadSelector = selection.only(agreed.mark(), chosen, others)
-		}
-		object.Name = nameFor(object, made, p.policies)
-		made = append(made, Policy{Object: object, Covers: covers})
-	}
-	slices.SortFunc(made, func(a, b Policy) int { return cmp.Compare(a.Object.Name, b.Object.Name) })
-	return made, selection.commands
-}
-
-// policy without the selector of workloads.
-func (t terms) policy(namespace string) *v1alpha1.KickPolicy {
-	object := &v1alpha1.KickPolicy{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickPolicy"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "reload"},
-	}
-	if t.pause > 0 {
-		object.Name += "-" + t.mark()
-		// The wait ends one pause after the first change, whatever comes in between.
-		object.Spec.Restart.QuietPeriod = &v1alpha1.Duration{Duration: t.pause}
-		object.Spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: t.pause}
+// spec has no selector of workloads. It trusts the running Pods, and lets kubectl rollout restart pass.
+func (t terms) spec() v1alpha1.KickPolicySpec {
+	spec := v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust, Guard: v1alpha1.GuardWarn}
+	if t.pause > 0 { // The wait ends one pause after the first change, whatever comes in between.
+		spec.Restart.QuietPeriod, spec.Restart.MaxQuiet = &v1alpha1.Duration{Duration: t.pause}, &v1alpha1.Duration{Duration: t.pause}
 	}
 	if selector, err := labels.Parse(t.sources); err == nil {
-		object.Spec.Discovery.DependencySelector, _ = labelSelector(selector)
+		spec.Discovery.DependencySelector, _ = labelSelector(selector)
 	}
-	return object
+	if t.kind != "" {
+		spec.Discovery.SourceKinds = []v1alpha1.SourceKind{t.kind}
+	}
+	if t.keys {
+		spec.Discovery.Granularity = v1alpha1.GranularityKey
+	}
+	return spec
 }
 
 // mark is the value of ManagedLabel for workloads with these terms.
@@ -90,13 +71,44 @@ func (t terms) mark() string {
 	return "after-" + text.Duration(t.pause)
 }
 
-// nameFor finds a free name for a policy. It reuses the name of an existing policy only if the specs are equal, because
-// replacing that policy would lose its selector or windows.
-func nameFor(object *v1alpha1.KickPolicy, made []Policy, existing []v1alpha1.KickPolicy) string {
-	return firstFree(object.Name, func(name string) bool {
-		return slices.ContainsFunc(made, func(p Policy) bool { return p.Object.Name == name }) ||
-			slices.ContainsFunc(existing, func(p v1alpha1.KickPolicy) bool { return p.Name == name && !stores(object, p.Spec) })
+// printed is a policy of the output.
+type printed struct {
+	namespace, name string
+	spec            v1alpha1.KickPolicySpec
+	// namespaces is nil for a KickPolicy.
+	namespaces *metav1.LabelSelector
+	covers     []Workload
+}
+
+// add gives a policy a free name. It reuses the name of an existing policy only if the specs are equal, because replacing that policy
+// would lose its selector or windows.
+func (m *Migration) add(p printed) {
+	if slices.ContainsFunc(m.policies, func(o printed) bool {
+		return o.namespace == p.namespace && reflect.DeepEqual(o.spec, p.spec) && reflect.DeepEqual(o.namespaces, p.namespaces)
+	}) {
+		return
+	}
+	base := "reload"
+	if pause := p.spec.Restart.QuietPeriod; pause != nil {
+		base += "-" + terms{pause: pause.Duration}.mark()
+	}
+	p.name = firstFree(base, func(name string) bool {
+		return slices.ContainsFunc(m.policies, func(o printed) bool { return o.namespace == p.namespace && o.name == name }) ||
+			slices.ContainsFunc(m.Policies, func(o v1alpha1.Policy) bool {
+				return o.GetNamespace() == p.namespace && o.GetName() == name && !p.isStoredAs(o)
+			})
 	})
+	m.policies = append(m.policies, p)
+}
+
+// otherPolicies names the existing policies that are not printed.
+func (m *Migration) otherPolicies() (names []string) {
+	for _, o := range m.Policies {
+		if !slices.ContainsFunc(m.policies, func(p printed) bool { return p.namespace == o.GetNamespace() && p.name == o.GetName() }) {
+			names = append(names, path.Join(o.GetNamespace(), strings.ToLower(o.PolicyKind()), o.GetName()))
+		}
+	}
+	return names
 }
 
 // firstFree returns the first of base, base-2, base-3 and so on that is not taken.
@@ -108,17 +120,23 @@ func firstFree(base string, taken func(string) bool) string {
 	return name
 }
 
-// stores reports whether a policy has this spec once the API server has stored it, with all defaults.
-func stores(object *v1alpha1.KickPolicy, spec v1alpha1.KickPolicySpec) bool {
+// isStoredAs reports whether an existing policy is the printed one, with the defaults of the API server.
+func (p printed) isStoredAs(existing v1alpha1.Policy) bool {
+	if wide, is := existing.(*v1alpha1.ClusterKickPolicy); is && !equality.Semantic.DeepEqual(&wide.Spec.NamespaceSelector, p.namespaces) {
+		return false
+	}
 	schema, err := shape.Of("KickPolicy")
 	if err != nil {
 		return false
 	}
-	written, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
+	written, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.KickPolicy{
+		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "KickPolicy"},
+		ObjectMeta: metav1.ObjectMeta{Name: existing.GetName()}, Spec: p.spec,
+	})
 	if err != nil || len(schema.Check(context.Background(), written)) > 0 {
 		return false
 	}
 	var stored v1alpha1.KickPolicy
 	err = runtime.DefaultUnstructuredConverter.FromUnstructured(written, &stored)
-	return err == nil && equality.Semantic.DeepEqual(stored.Spec, spec)
+	return err == nil && equality.Semantic.DeepEqual(&stored.Spec, existing.Terms())
 }

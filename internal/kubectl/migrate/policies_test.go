@@ -107,19 +107,24 @@ func TestAPolicyThatExistsIsNotReplacedByAnother(t *testing.T) {
 		"another under a name that is free": {func(p *v1alpha1.KickPolicy) { p.Spec.Suspend, p.Name = true, "nights" }, "reload"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			migration := migrate.Of(migrate.Cluster{Workloads: []migrate.Workload{web}, Policies: []v1alpha1.KickPolicy{stored(tc.edit)}})
-			if got := migration.Plans[0].Policies[0].Object.Name; got != tc.want {
-				t.Errorf("named %s, want %s", got, tc.want)
+			existing := stored(tc.edit)
+			printed := written(t, migrate.Cluster{Workloads: []migrate.Workload{web}, Policies: []v1alpha1.Policy{&existing}})
+			if !strings.Contains(printed, "name: "+tc.want+"\n") || strings.Contains(printed, "exist already") == (name == "the same") {
+				t.Errorf("want the name %s, and a remark on any other policy:\n%s", tc.want, printed)
 			}
 		})
 	}
 }
 
 func TestAPauseIsOneRestartThatCollectsChanges(t *testing.T) {
-	for period, want := range map[string]string{"5m": "5m0s", "1500ms": "1.5s", "300ms": "1s", "2562047h47m": "2562047h47m0s"} {
+	for period, want := range map[string]string{"5m": "5m0s", "1500ms": "1.5s", "300ms": "1s", "2562047h47m": "876600h0m0s"} {
 		web := workload("Deployment", "web", set{auto: "true", pause: period})
 		c := migrate.Cluster{Workloads: []migrate.Workload{web}}
-		parsed, _ := policy.Parse(migrate.Of(c).Plans[0].Policies[0].Object)
+		var object v1alpha1.KickPolicy
+		if err := yaml.Unmarshal([]byte(strings.Split(written(t, c), "---\n")[1]), &object); err != nil {
+			t.Fatal(err)
+		}
+		parsed, _ := policy.Parse(&object)
 		if parsed.Quiet.String() != want || parsed.MaxQuiet != parsed.Quiet || parsed.MinInterval != 0 {
 			t.Errorf("%s: quiet %s of at most %s, interval %s", period, parsed.Quiet, parsed.MaxQuiet, parsed.MinInterval)
 		}
@@ -131,7 +136,7 @@ func TestAPauseIsOneRestartThatCollectsChanges(t *testing.T) {
 
 func TestKicksOwnNamespaceGetsNoPolicy(t *testing.T) {
 	printed := written(t, migrate.Cluster{Workloads: []migrate.Workload{workload("Deployment", "web", set{auto: "true"})}, Reserved: "shop"})
-	if strings.Contains(printed, "kind: KickPolicy") || !strings.Contains(printed, "deployment/web: KICK manages nothing in its own namespace") {
+	if strings.Contains(printed, "kind: KickPolicy") || !strings.Contains(printed, "shop/deployment/web: KICK manages nothing in its own namespace") {
 		t.Error(printed)
 	}
 }
@@ -145,29 +150,29 @@ func TestAWorkloadBelongsToTheReloaderThatRestartsIt(t *testing.T) {
 		printed := written(t, migrate.Cluster{
 			Workloads: []migrate.Workload{web}, Reloaders: reloaders, Namespaces: map[string]labels.Set{"shop": nil},
 		})
-		if len(selected(t, printed, []migrate.Workload{web})) != 1 || strings.Contains(printed, "# - ") {
+		if len(selected(t, printed, []migrate.Workload{web})) != 1 || strings.Contains(printed, "Reloader ignores") || strings.Contains(printed, "another name") {
 			t.Errorf("%s:\n%s", name, printed)
 		}
 	}
 }
 
 func TestASourceIsLeftOutWhereNoToolRestartsForIt(t *testing.T) {
-	noise := source(v1alpha1.Secret, "noise", set{"reloader.stakater.com/ignore": "true"})
+	noise := secretNamed("noise")
 	for name, tc := range map[string]struct {
 		other    migrate.Workload
 		commands int
 	}{
-		"Reloader alone":                  {workload("Deployment", "api", set{auto: "true"}, reads(noise.Source)), 1},
-		"Wave, too":                       {workload("Deployment", "api", set{wave: "true"}, reads(noise.Source)), 0},
+		"Reloader alone":                  {workload("Deployment", "api", set{auto: "true"}, reads(noise)), 1},
+		"Wave, too":                       {workload("Deployment", "api", set{wave: "true"}, reads(noise)), 0},
 		"Wave, for what does not read it": {workload("Deployment", "api", set{wave: "true"}), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			migration := migrate.Of(migrate.Cluster{
+			printed := written(t, migrate.Cluster{
 				Workloads: []migrate.Workload{workload("Deployment", "web", set{auto: "true"}), tc.other},
-				Sources:   []migrate.Source{noise},
+				Sources:   sources{"shop": {noise: {Annotations: set{"reloader.stakater.com/ignore": "true"}}}},
 			})
-			if plan := migration.Plans[0]; len(plan.Labels) != tc.commands || len(plan.Gaps) != 1-tc.commands {
-				t.Errorf("commands %q, gaps %q", plan.Labels, plan.Gaps)
+			if strings.Count(printed, "kubectl label secret/noise") != tc.commands || strings.Count(printed, "shop/secret/noise:") != 1-tc.commands {
+				t.Error(printed)
 			}
 		})
 	}

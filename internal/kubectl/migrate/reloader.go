@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/foreign"
 )
 
@@ -16,97 +19,107 @@ import (
 type Reloader struct {
 	// Namespace is where Reloader runs, empty for an assumed installation.
 	Namespace string
-	// Only are the namespaces that it is confined to, nil for all.
-	Only []string
-	options
+	// Deployment is nil if only the published settings were found.
+	Deployment *appsv1.Deployment
+	foreign.Names
+	// first is true if it is known to be version 1.
+	first bool
+	// flags holds the settings by the name of their flag, wherever they came from.
+	flags          map[string]string
+	unknown, notes []string
+	// only are the namespaces that it is confined to, nil for all.
+	only []string
 	// namespaces and sources select the objects that Reloader watches.
 	namespaces, sources labels.Selector
 }
 
-// SelectsNamespaces reports whether Reloader chooses namespaces by their labels.
-func (r *Reloader) SelectsNamespaces() bool {
-	return r.Only == nil && r.namespaces != nil && !r.namespaces.Empty()
+func newReloader(namespace string) *Reloader {
+	return &Reloader{Namespace: namespace, Names: foreign.Usual(), flags: map[string]string{}}
 }
 
+// assumed stands in for a Reloader that was not found. It has the integrations that the annotations of the workloads ask for.
+func assumed(workloads []Workload) Reloader {
+	r := newReloader("")
+	r.first = true
+	for _, w := range workloads {
+		asks := r.Triggers(w.annotated(), false)
+		if w.Kind == string(v1alpha1.ArgoRollout) && asks.Asked() {
+			r.flags["is-Argo-Rollouts"] = "true"
+		}
+		class := func(s deps.Source) bool { return s.Kind == v1alpha1.SecretProviderClass && asks.Fires(s, false) }
+		if slices.ContainsFunc(w.Consumes, class) {
+			r.flags["enable-csi-integration"] = "true"
+		}
+	}
+	return r.settled()
+}
+
+func (r *Reloader) note(format string, args ...any) {
+	r.notes = append(r.notes, fmt.Sprintf(format, args...))
+}
+
+// SelectsNamespaces reports whether Reloader chooses namespaces by their labels.
+func (r *Reloader) SelectsNamespaces() bool { return r.only == nil && !r.namespaces.Empty() }
+
+// Restarts reports whether Reloader is told to restart a workload in a namespace with these labels, nil if they are unknown.
+func (r *Reloader) Restarts(w Workload, namespace labels.Set) bool {
+	asks := r.triggers(w)
+	told := asks.Asked() || coversFutureSources(asks)
+	return told && r.whyIgnored(w, namespace) == ""
+}
+
+// HasPaused reports whether Reloader has paused a Deployment.
+func (r *Reloader) HasPaused(w Workload) bool { return w.Paused && has(w.Annotations, r.PausedAt) }
+
 // whyIgnored says why Reloader ignores a workload regardless of its annotations, empty if it does not.
-func (r *Reloader) whyIgnored(w Workload, namespace labels.Set, known bool) string {
+func (r *Reloader) whyIgnored(w Workload, namespace labels.Set) string {
 	switch {
-	case r.WebhookURL != "":
+	case r.flags["webhook-url"] != "":
 		return "calls a webhook in the place of restarts (--webhook-url)"
-	case r.Only != nil && !slices.Contains(r.Only, w.Namespace):
+	case r.only != nil && !slices.Contains(r.only, w.Namespace):
 		return "watches other namespaces only"
-	case r.Only == nil && slices.Contains(r.IgnoredNamespaces, w.Namespace):
+	case r.only == nil && slices.Contains(r.list("namespaces-to-ignore"), w.Namespace):
 		return "ignores this namespace (--namespaces-to-ignore)"
-	case r.SelectsNamespaces() && known && !r.namespaces.Matches(namespace):
+	case r.SelectsNamespaces() && namespace != nil && !r.namespaces.Matches(namespace):
 		return "does not select this namespace (--namespace-selector)"
-	case w.Kind == "Rollout" && !r.ArgoRollouts:
+	case w.Kind == string(v1alpha1.ArgoRollout) && !r.on("is-Argo-Rollouts"):
 		return "runs without --is-Argo-Rollouts"
-	case slices.Contains(r.IgnoredWorkloads, strings.ToLower(w.Kind)+"s"):
+	case r.ignores("ignored-workload-types", w.Kind):
 		return "ignores workloads of this kind (--ignored-workload-types)"
 	default:
 		return ""
 	}
 }
 
+func (r *Reloader) ignores(flag, kind string) bool {
+	return slices.ContainsFunc(r.list(flag), func(ignored string) bool { return strings.EqualFold(ignored, kind+"s") })
+}
+
 // watches reports whether Reloader looks at sources of a kind.
 func (r *Reloader) watches(kind v1alpha1.SourceKind) bool {
-	return !slices.ContainsFunc(r.IgnoredSources, func(ignored string) bool { return strings.EqualFold(ignored, string(kind)+"s") }) &&
-		(kind != v1alpha1.SecretProviderClass || r.CSI)
+	integrated := kind != v1alpha1.SecretProviderClass || r.on("enable-csi-integration")
+	return integrated && !r.ignores("resources-to-ignore", string(kind))
 }
 
-// notes returns remarks on the installation as a whole.
-func (r *Reloader) notes() []string {
-	var notes []string
-	note := func(applies bool, text string) {
-		if applies {
-			notes = append(notes, fmt.Sprintf("Reloader in namespace %s %s", r.Namespace, text))
-		}
+// terms are the sources that Reloader watches.
+func (r *Reloader) terms() terms {
+	agreed := terms{sources: r.sources.String()}
+	kinds := slices.DeleteFunc(slices.Clone(source.Kinds()), func(k v1alpha1.SourceKind) bool { return !r.watches(k) })
+	if len(kinds) == 1 {
+		agreed.kind = kinds[0]
 	}
-	note(r.WebhookURL != "", "calls a webhook when a source changes, and restarts nothing (--webhook-url). "+
-		"A KickNotification tells others of what KICK restarts.")
-	note(r.WebhookURL == "" && r.AutoReloadAll, "restarts every workload that does not say otherwise (--auto-reload-all). "+
-		"The policies select what is made later in their namespaces, too; only a ClusterKickPolicy covers new namespaces.")
-	note(r.ReloadOnDelete, "also restarts workloads when a source is deleted (--reload-on-delete). "+
-		"KICK does not, since new Pods may not start without it.")
-	if _, said := labelSelector(r.sources); !said {
-		note(true, fmt.Sprintf("watches only the sources that %q selects, which no dependencySelector can say: "+
-			"under the policies all count.", r.sources))
-	}
-	return notes
-}
-
-// skips reports whether Reloader ignores a source. After the migration KICK ignores it too.
-func (r *Reloader) skips(kind v1alpha1.SourceKind, seen Source, known bool) bool {
-	selected := r.sources == nil || r.sources.Matches(labels.Set(seen.Labels))
-	return !r.watches(kind) || known && (seen.Annotations[r.Ignore] == "true" || !selected)
-}
-
-// sourceSelector is the selector of the sources that Reloader watches, empty for all.
-func (r *Reloader) sourceSelector() string {
-	if written, _ := labelSelector(r.sources); written == nil {
-		return ""
-	}
-	return r.sources.String()
-}
-
-func (r *Reloader) restartsEverything() bool {
-	return r.AutoReloadAll && r.Only == nil && r.WebhookURL == "" && len(r.IgnoredSources) == 0
+	return agreed
 }
 
 // triggers are those of the kinds of sources that Reloader looks at.
 func (r *Reloader) triggers(w Workload) foreign.Triggers {
-	found := r.Triggers(w.annotated(), r.AutoReloadAll)
+	found := r.Triggers(w.annotated(), r.on("auto-reload-all"))
 	maps.DeleteFunc(found, func(kind v1alpha1.SourceKind, _ foreign.Trigger) bool { return !r.watches(kind) })
 	return found
 }
 
 // coversFutureSources reports whether Reloader also restarts for sources that the Pod template consumes in the future.
 func coversFutureSources(triggers foreign.Triggers) bool {
-	for kind, one := range triggers {
-		unlisted := one.Auto || one.Unasked
-		if kind != v1alpha1.SecretProviderClass && unlisted {
-			return true
-		}
-	}
-	return false
+	secrets, configMaps := triggers[v1alpha1.Secret], triggers[v1alpha1.ConfigMap]
+	return secrets.Auto || secrets.Unasked || configMaps.Auto || configMaps.Unasked
 }

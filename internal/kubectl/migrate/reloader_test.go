@@ -5,9 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -30,7 +27,9 @@ func (want outcome) check(t *testing.T, c migrate.Cluster) {
 	if covered := slices.Contains(names, c.Workloads[0].String()); covered != want.covered || slices.Contains(names, "statefulset/other") {
 		t.Errorf("the policies select %v in\n%s", names, printed)
 	}
-	if !strings.Contains(says(printed), want.says) || want.says == "" && strings.Contains(printed, "# - "+c.Workloads[0].String()) {
+	remarks := strings.Count(printed, "# - shop/"+c.Workloads[0].String()) - strings.Count(says(printed), "creating a source counts") -
+		strings.Count(says(printed), "when a source is deleted")
+	if unwanted := want.says == "" && remarks > 0; unwanted || !strings.Contains(says(printed), want.says) {
 		t.Errorf("does not say %q:\n%s", want.says, printed)
 	}
 }
@@ -40,7 +39,7 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 		secretAuto    = "secret.reloader.stakater.com/auto"
 		configMapAuto = "configmap.reloader.stakater.com/auto"
 		exclude       = "secrets.exclude.reloader.stakater.com/reload"
-		unread        = "ConfigMap/settings, too"
+		unread        = "Reloader for fewer"
 	)
 	onlySecret := reads(deps.Source{Kind: v1alpha1.Secret, Name: "db"})
 	for name, tc := range map[string]struct {
@@ -57,18 +56,16 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 		"auto for Secrets":                      {workload("Deployment", "web", set{secretAuto: "t"}), outcome{true, unread}},
 		"auto for Secrets and no other is read": {workload("Deployment", "web", set{secretAuto: "t"}, onlySecret), outcome{true, ""}},
 		"auto for ConfigMaps and none is read": {workload("Deployment", "web", set{configMapAuto: "true"}, onlySecret),
-			outcome{false, "name nothing that KICK would restart it for"}},
-		"a source is excluded": {workload("Deployment", "web", set{auto: "true", exclude: "cache, db"}), outcome{true, "Secret/db, too"}},
+			outcome{false, "name nothing in the Pod template"}},
+		"a source is excluded": {workload("Deployment", "web", set{auto: "true", exclude: "cache, db"}), outcome{true, unread}},
 		"a source is named":    {workload("Deployment", "web", set{secret: " db ,"}), outcome{true, unread}},
 		"sources are named by an expression": {workload("Deployment", "web", set{secret: "d[a-c]|x", configMap: "set.*"}),
 			outcome{true, ""}},
-		"an expression does not match all of the name": {workload("Deployment", "web", set{secret: "d"}), outcome{false, "the Secret d is named"}},
+		"an expression does not match all of the name": {workload("Deployment", "web", set{secret: "d"}), outcome{false, "name sources that these policies do not follow"}},
 		"a name is no expression":                      {workload("Deployment", "web", set{auto: "true", secret: "db["}), outcome{true, `"db[" is not a regular expression`}},
 		"a source is named and auto is false": {workload("Deployment", "web", set{auto: "false", secret: "db"}, onlySecret),
 			outcome{true, ""}},
-		"what is named is not read": {workload("Deployment", "web", set{secret: "licence"}), outcome{false, "the Secret licence is named"}},
-		"a StatefulSet pauses":      {workload("StatefulSet", "web", set{auto: "true", pause: "5m"}), outcome{true, "works only on a Deployment"}},
-		"the pause is too short":    {workload("Deployment", "web", set{auto: "true", pause: "-5m"}), outcome{true, `"-5m" is not a duration`}},
+		"what is named is not read": {workload("Deployment", "web", set{secret: "licence"}), outcome{false, "name sources that these policies do not follow"}},
 		"the pause is below a second": {workload("Deployment", "web", set{auto: "true", pause: "300ms"}),
 			outcome{true, ""}},
 		"a strategy for Rollouts": {workload("Deployment", "web", set{auto: "true", "reloader.stakater.com/rollout-strategy": "restart"}), outcome{true, ""}},
@@ -83,13 +80,11 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 			outcome{false, ""}},
 		"a ConfigMap on the Pod template and a Secret on the workload": {workload("Deployment", "web", set{secret: "db"}, onTemplate(set{configMap: "settings"})),
 			outcome{true, ""}},
-		"a pause on the Pod template": {workload("Deployment", "web", set{auto: "true"}, onTemplate(set{pause: "5m"})),
-			outcome{true, "works only on a Deployment"}},
 
-		"a Rollout":           {workload("Rollout", "web", set{auto: "true"}), outcome{false, "Rollout in discovery.kinds"}},
-		"a Rollout, template": {workload("Rollout", "web", nil, onTemplate(set{secret: "db"})), outcome{false, "Rollout in discovery.kinds"}},
-		"a Job":               {workload("Job", "web", set{auto: "true"}), outcome{false, "a Job it leaves alone"}},
-		"a CronJob":           {workload("CronJob", "web", set{auto: "true"}), outcome{false, "a CronJob it leaves alone"}},
+		"a Rollout":           {workload("Rollout", "web", set{auto: "true"}), outcome{false, "restart no Rollout"}},
+		"a Rollout, template": {workload("Rollout", "web", nil, onTemplate(set{secret: "db"})), outcome{false, "restart no Rollout"}},
+		"a Job":               {workload("Job", "web", set{auto: "true"}), outcome{false, "does not run a Job again"}},
+		"a CronJob":           {workload("CronJob", "web", set{auto: "true"}), outcome{false, "starts no Job of a CronJob"}},
 		"a CronJob without annotations": {workload("CronJob", "web", nil),
 			outcome{false, ""}},
 
@@ -106,11 +101,11 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 func TestSearchFindsSourcesThatAreMarked(t *testing.T) {
 	marked, plain := set{"reloader.stakater.com/match": "true"}, set{"reloader.stakater.com/match": "yes"}
 	for name, tc := range map[string]struct {
-		sources []migrate.Source
+		sources sources
 		want    outcome
 	}{
-		"one of two":            {[]migrate.Source{source(v1alpha1.Secret, "db", marked), source(v1alpha1.ConfigMap, "settings", nil)}, outcome{true, "ConfigMap/settings, too"}},
-		"none":                  {[]migrate.Source{source(v1alpha1.Secret, "db", plain), source(v1alpha1.ConfigMap, "settings", nil)}, outcome{false, "name nothing"}},
+		"one of two":            {sources{"shop": {secretNamed("db"): {Annotations: marked}, settings: {}}}, outcome{true, "Reloader for fewer"}},
+		"none":                  {sources{"shop": {secretNamed("db"): {Annotations: plain}, settings: {}}}, outcome{false, "name nothing"}},
 		"those that are unseen": {nil, outcome{true, ""}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -122,7 +117,7 @@ func TestSearchFindsSourcesThatAreMarked(t *testing.T) {
 func TestNothingIsSaidOfANamedSourceThatReloaderIgnores(t *testing.T) {
 	outcome{true, ""}.check(t, migrate.Cluster{
 		Workloads: []migrate.Workload{workload("Deployment", "web", set{secret: "db, noise", configMap: "settings"})},
-		Sources:   []migrate.Source{source(v1alpha1.Secret, "noise", set{"reloader.stakater.com/ignore": "true"})},
+		Sources:   sources{"shop": {secretNamed("noise"): {Annotations: set{"reloader.stakater.com/ignore": "true"}}}},
 	})
 }
 
@@ -137,10 +132,10 @@ func TestTheFlagsOfReloaderCount(t *testing.T) {
 		"no flags":                  {`{}`, web, outcome{false, ""}},
 		"all are restarted":         {`{"autoReloadAll": true}`, web, outcome{true, ""}},
 		"all but what says no word": {`{"autoReloadAll": true}`, workload("Deployment", "web", set{auto: "no"}), outcome{false, `"no" is neither`}},
-		"all CronJobs":              {`{"autoReloadAll": true}`, workload("CronJob", "web", nil), outcome{false, "a CronJob it leaves alone"}},
+		"all CronJobs":              {`{"autoReloadAll": true}`, workload("CronJob", "web", nil), outcome{false, "starts no Job of a CronJob"}},
 		"all CronJobs, and this one reads nothing":  {`{"autoReloadAll": true}`, workload("CronJob", "web", nil, reads()), outcome{false, ""}},
 		"all CronJobs, which are ignored":           {`{"autoReloadAll": true, "workloadTypesToIgnore": ["cronjobs"]}`, workload("CronJob", "web", nil), outcome{false, ""}},
-		"all Rollouts":                              {`{"autoReloadAll": true, "isArgoRollouts": true}`, workload("Rollout", "web", nil), outcome{false, "Rollout in discovery.kinds"}},
+		"all Rollouts":                              {`{"autoReloadAll": true, "isArgoRollouts": true}`, workload("Rollout", "web", nil), outcome{false, "restart no Rollout"}},
 		"a Rollout without the flag":                {`{}`, workload("Rollout", "web", set{auto: "true"}), outcome{false, "runs without --is-Argo-Rollouts"}},
 		"another name, used":                        {`{"reloaderAutoAnnotation": "acme.com/auto"}`, workload("Deployment", "web", set{"acme.com/auto": "true"}), outcome{true, ""}},
 		"another name, unused":                      {`{"reloaderAutoAnnotation": "acme.com/auto"}`, annotated, outcome{false, "runs with another name for this annotation"}},
@@ -150,10 +145,10 @@ func TestTheFlagsOfReloaderCount(t *testing.T) {
 		"the namespace is selected":                 {`{"namespaceSelectors": ["team:*", "stage=live"]}`, annotated, outcome{true, ""}},
 		"the namespace is not selected":             {`{"namespaceSelectors": ["team:b"]}`, annotated, outcome{false, "does not select this namespace"}},
 		"a webhook is called in place of a restart": {`{"webhookUrl": "https://example.com/secret"}`, annotated, outcome{false, "calls a webhook in the place of restarts"}},
-		"a volume of the CSI driver":                {`{"enableCSIIntegration": true}`, workload("Deployment", "web", set{auto: "true"}, volume), outcome{true, "for the SecretProviderClass vault"}},
+		"a volume of the CSI driver":                {`{"enableCSIIntegration": true}`, workload("Deployment", "web", set{auto: "true"}, volume), outcome{true, "follow no SecretProviderClass"}},
 		"a volume of the CSI driver, not watched":   {`{}`, workload("Deployment", "web", set{auto: "true"}, volume), outcome{true, ""}},
 		"nothing but such a volume": {`{"enableCSIIntegration": true}`, workload("Deployment", "web",
-			set{"secretproviderclass.reloader.stakater.com/reload": "vault"}, volume), outcome{false, "for the SecretProviderClass vault"}},
+			set{"secretproviderclass.reloader.stakater.com/reload": "vault"}, volume), outcome{false, "follow no SecretProviderClass"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.want.check(t, migrate.Cluster{
@@ -173,14 +168,12 @@ func TestNoWebhookOfReloaderIsShown(t *testing.T) {
 
 func TestOnlyTheSourcesCountThatReloaderWatches(t *testing.T) {
 	web := workload("Deployment", "web", set{auto: "true"})
-	db := source(v1alpha1.Secret, "db", nil)
-	db.Labels = set{"tier": "db"}
-	sources := []migrate.Source{db, source(v1alpha1.ConfigMap, "settings", nil)}
+	sources := sources{"shop": {secretNamed("db"): {Labels: set{"tier": "db"}}, settings: {}}}
 	for name, tc := range map[string]struct{ options, says string }{
-		"by label":           {`{"resourceSelectors": ["tier:db"]}`, "dependencySelector:\n      matchExpressions:\n      - key: tier\n        operator: In\n        values:\n        - db\n"},
-		"but for a label":    {`{"resourceSelectors": ["tier!=cache"]}`, "operator: NotIn\n        values:\n        - cache\n"},
-		"by a label too odd": {`{"resourceSelectors": ["tier>3"]}`, `watches only the sources that "tier>3" selects`},
-		"by kind":            {`{"resourcesToIgnore": ["configMaps"]}`, "kubectl label configmaps --all -n shop kick.dev/ignore=true"},
+		"by label":           {`{"resourceSelectors": ["tier:db"]}`, "dependencySelector: {matchExpressions: [{key: tier, operator: In, values: [db]}]}"},
+		"but for a label":    {`{"resourceSelectors": ["tier!=cache"]}`, "operator: NotIn, values: [cache]"},
+		"by a label too odd": {`{"resourceSelectors": ["tier>3"]}`, "--resource-label-selector that no policy can express"},
+		"by kind":            {`{"resourcesToIgnore": ["configMaps"]}`, "sourceKinds: [Secret]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			printed := written(t, migrate.Cluster{
@@ -189,46 +182,6 @@ func TestOnlyTheSourcesCountThatReloaderWatches(t *testing.T) {
 			if !strings.Contains(printed, tc.says) || len(selected(t, printed, []migrate.Workload{web})) != 1 {
 				t.Errorf("does not say %q:\n%s", tc.says, printed)
 			}
-		})
-	}
-}
-
-func TestOptionsThatCannotBeReadAreAnError(t *testing.T) {
-	for name, options := range map[string]string{"no JSON": "autoReloadAll: true", "no selector": `{"namespaceSelectors": ["a b"]}`} {
-		if _, err := migrate.Published("reloader", options); err == nil {
-			t.Errorf("%s: no error", name)
-		}
-	}
-}
-
-func TestAReloaderThatPublishesNothingIsReadByItsArguments(t *testing.T) {
-	for name, tc := range map[string]struct {
-		container   corev1.Container
-		annotations set
-		want        outcome
-	}{
-		"none":          {corev1.Container{}, nil, outcome{false, ""}},
-		"of the chart":  {corev1.Container{Args: []string{"--log-level=info", "--auto-reload-all=true"}}, nil, outcome{true, ""}},
-		"of a manifest": {corev1.Container{Command: []string{"/manager", "--auto-reload-all", "--reload-strategy", "annotations"}}, nil, outcome{true, ""}},
-		"another name": {corev1.Container{Args: []string{"--configmap-annotation", "acme.com/configmap"}}, set{configMap: "settings"},
-			outcome{false, "runs with another name for this annotation"}},
-		"an ignored namespace": {corev1.Container{Args: []string{"--namespaces-to-ignore=office,shop"}}, set{auto: "true"}, outcome{false, "ignores this namespace"}},
-		"other namespaces":     {corev1.Container{Args: []string{"--namespaces=office"}}, set{auto: "true"}, outcome{false, "watches other namespaces only"}},
-		"its own namespace": {corev1.Container{Env: []corev1.EnvVar{{
-			Name: "KUBERNETES_NAMESPACE", ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.namespace"}},
-		}}}, set{auto: "true"}, outcome{false, "watches other namespaces only"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			r, err := migrate.Running(&appsv1.Deployment{
-				ObjectMeta: metav1.ObjectMeta{Namespace: "reloader"},
-				Spec:       appsv1.DeploymentSpec{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{tc.container}}}},
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
-			tc.want.check(t, migrate.Cluster{
-				Workloads: []migrate.Workload{workload("Deployment", "web", tc.annotations)}, Reloaders: []migrate.Reloader{r},
-			})
 		})
 	}
 }

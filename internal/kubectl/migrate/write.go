@@ -5,92 +5,106 @@ import (
 	"io"
 	"strings"
 
+	nodes "go.yaml.in/yaml/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// WriteYAML writes the policies as YAML, ready to be applied, with everything else in comments.
-func (m Migration) WriteYAML(out io.Writer) error {
+// mostNames is how many objects a comment names before it counts the others.
+const mostNames = 5
+
+// WriteYAML writes the policies as YAML, ready to be applied. Comments above them have the commands to run first, and the differences.
+func (m *Migration) WriteYAML(out io.Writer) error {
 	w := text.NewWriter(out)
-	for _, note := range m.Notes {
-		comment(w, "", note)
+	if len(m.before) > 0 {
+		w.Line("# Run first:")
 	}
-	if m.Everywhere != nil {
-		purpose := "Takes the place of Reloader for every workload of the selected namespaces, including future ones"
-		if m.honors {
-			purpose = "Restarts what the annotations ask for, in future workloads too. Stop the other tool once this is applied."
-		}
-		if err := writePolicy(w, purpose, m.Everywhere, m.Everywhere.Spec); err != nil {
-			return err
-		}
-		w.Line("")
-	} else if len(m.Plans) == 0 {
-		w.Line("# There is no workload that Reloader or Wave restarts.")
+	for _, command := range m.before {
+		w.Line("#   %s", command)
 	}
-	for _, plan := range m.Plans {
-		if err := plan.write(w); err != nil {
-			return err
+	if !m.honors {
+		w.Line("# Recommended: kubectl kick migrate --honor. Its policy follows the annotations, in future workloads too.")
+	}
+	if len(m.policies) == 0 {
+		w.Line("# No policy is needed: there is no workload that KICK can take over from Reloader or Wave.")
+	} else {
+		w.Line("# Apply this output with kubectl apply -f, uninstall the other tool, and run kubectl kick doctor.")
+		w.Line("#\n# Where KICK acts otherwise:")
+		for _, difference := range always {
+			comment(w, "- ", difference)
+		}
+	}
+	for _, d := range m.differences {
+		comment(w, "- ", words.First(mostNames, d.names, 0)+": "+d.text)
+	}
+	if others := m.otherPolicies(); len(others) > 0 && len(m.policies) > 0 {
+		comment(w, "- ", words.First(mostNames, others, 0)+": these policies exist already. Where they select the same workloads, their "+
+			"windows and stricter settings apply too. Delete those of an earlier migration.")
+	}
+	if m.alerts {
+		w.Lines(notification)
+	}
+	for _, p := range m.policies {
+		if err := p.write(w); err != nil {
+			return fmt.Errorf("encode the policy %s: %w", p.name, err)
 		}
 	}
 	return w.Err()
 }
 
-func (p Plan) write(w *text.Writer) error {
-	w.Line("# Namespace %s", p.Namespace)
-	for _, gap := range p.Gaps {
-		comment(w, "- ", gap)
+func (p printed) write(w *text.Writer) error {
+	kind, spec := "KickPolicy", struct {
+		v1alpha1.KickPolicySpec
+		Namespaces *metav1.LabelSelector `json:"namespaceSelector,omitempty"`
+	}{p.spec, p.namespaces}
+	if p.namespaces != nil {
+		kind = "ClusterKickPolicy"
 	}
-	if len(p.Labels) > 0 {
-		w.Line("#")
-		w.Line("# To be run before:")
-		for _, command := range p.Labels {
-			w.Line("#   %s", command)
-		}
-	}
-	for _, made := range p.Policies {
-		purpose := "Takes the place of Reloader or Wave for " + strings.Join(made.Covers, ", ")
-		if err := writePolicy(w, purpose, made.Object, specOf(made)); err != nil {
-			return err
-		}
-	}
-	w.Line("")
-	return nil
-}
-
-// specOf returns the spec of a policy without its empty fields.
-func specOf(made Policy) map[string]any {
-	discovery := map[string]any{"workloadSelector": made.Object.Spec.Discovery.WorkloadSelector}
-	if sources := made.Object.Spec.Discovery.DependencySelector; sources != nil {
-		discovery["dependencySelector"] = sources
-	}
-	spec := map[string]any{"discovery": discovery}
-	if honoring := made.Object.Spec; len(honoring.Discovery.Honor) > 0 {
-		spec = map[string]any{"discovery": honoring.Discovery, "adoption": honoring.Adoption, "guard": honoring.Guard}
-	}
-	if restart := made.Object.Spec.Restart; restart.QuietPeriod != nil {
-		spec["restart"] = map[string]any{
-			"quietPeriod": text.Duration(restart.QuietPeriod.Duration), "maxQuiet": text.Duration(restart.MaxQuiet.Duration),
-		}
-	}
-	return spec
-}
-
-// writePolicy writes a policy as a YAML document, below a comment on its purpose.
-func writePolicy(w *text.Writer, purpose string, p v1alpha1.Policy, spec any) error {
 	encoded, err := yaml.Marshal(map[string]any{
-		"apiVersion": v1alpha1.GroupVersion.String(), "kind": p.PolicyKind(), "spec": spec,
-		"metadata": metav1.ObjectMeta{Name: p.GetName(), Namespace: p.GetNamespace()},
+		"apiVersion": v1alpha1.GroupVersion.String(), "kind": kind, "spec": spec,
+		"metadata": metav1.ObjectMeta{Name: p.name, Namespace: p.namespace},
 	})
-	if err != nil {
-		return fmt.Errorf("encode the policy %s: %w", p.GetName(), err)
+	var document nodes.Node
+	if err == nil {
+		err = nodes.Unmarshal(encoded, &document)
 	}
+	if err != nil {
+		return err
+	}
+	fields := document.Content[0].Content
+	compact(fields[len(fields)-1]) // The spec comes last.
+	var lines strings.Builder
+	encoder := nodes.NewEncoder(&lines)
+	encoder.SetIndent(2)
+	err = encoder.Encode(&document)
 	w.Line("---")
-	comment(w, "", purpose)
-	w.Lines(strings.TrimSuffix(string(encoded), "\n"))
-	return nil
+	var covers []string
+	for _, covered := range p.covers {
+		if covered.runBy == nil {
+			covers = append(covers, covered.String())
+		}
+	}
+	if len(covers) > 0 {
+		comment(w, "", "For "+words.First(mostNames, covers, 0))
+	}
+	w.Lines(strings.TrimSuffix(lines.String(), "\n"))
+	return err
+}
+
+// compact puts each part of a node on one line if it is short.
+func compact(node *nodes.Node) {
+	const width = 85
+	for _, part := range node.Content {
+		part.Style |= nodes.FlowStyle
+		if line, _ := nodes.Marshal(part); len(line) > width {
+			part.Style &^= nodes.FlowStyle
+			compact(part)
+		}
+	}
 }
 
 // comment writes a text in lines of a readable length.

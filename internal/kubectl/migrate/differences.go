@@ -1,0 +1,168 @@
+package migrate
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/policy"
+)
+
+// difference is one kind of difference between KICK and the other tool, with the objects that it concerns.
+type difference struct {
+	text  string
+	names []string
+}
+
+var quoted = regexp.MustCompile(`"(\\.|[^"\\])*"`)
+
+// say records a difference. Texts that differ only in a quoted value are of one kind, and the first stands for all.
+func (m *Migration) say(name, text string) {
+	kind := quoted.ReplaceAllString(text, "")
+	if m.kinds[kind] == nil {
+		m.kinds[kind] = &difference{text: text}
+		m.differences = append(m.differences, m.kinds[kind])
+	}
+	if d := m.kinds[kind]; !slices.Contains(d.names, name) {
+		d.names = append(d.names, name)
+	}
+}
+
+func (m *Migration) sayIf(applies bool, w Workload, text string) {
+	if applies {
+		m.say(w.located(), text)
+	}
+}
+
+// compare records the differences that do not depend on the mode.
+func (m *Migration) compare() {
+	for i := range m.Reloaders {
+		r := &m.Reloaders[i]
+		for _, note := range r.notes {
+			m.say("Reloader in "+r.Namespace, note)
+		}
+		if r.flags["webhook-url"] != "" {
+			m.say("Reloader in "+r.Namespace, "calls a webhook and restarts nothing (--webhook-url), so it gets no policy. The calls stop.")
+		} else if r.on("alert-on-reload") {
+			m.alerts = true
+		}
+	}
+	if m.WithoutSecrets {
+		m.say("all workloads", policy.SecretsNotFollowed+", so their changes restart nothing. Set it to true.")
+	}
+	for _, w := range m.Workloads {
+		if slices.ContainsFunc(m.Reloaders, func(r Reloader) bool { return r.HasPaused(w) }) {
+			m.before = append(m.before, fmt.Sprintf("kubectl rollout resume %s -n %s   # Reloader has paused it", w, w.Namespace))
+		}
+		m.compareReloader(w)
+		m.compareWave(w)
+	}
+}
+
+// compareReloader compares KICK with the Reloader that comes closest to restarting the workload.
+func (m *Migration) compareReloader(w Workload) {
+	namespace := m.Namespaces[w.Namespace]
+	i := slices.IndexFunc(m.Reloaders, func(r Reloader) bool { return r.Restarts(w, namespace) })
+	restarts := i >= 0
+	if !restarts {
+		i = max(0, slices.IndexFunc(m.Reloaders, func(r Reloader) bool { return r.whyIgnored(w, namespace) == "" }))
+	}
+	r := &m.Reloaders[i]
+	asked := r.triggers(w).Asked()
+	if reason := r.whyIgnored(w, namespace); reason != "" {
+		m.sayIf(asked, w, "annotated, but Reloader "+reason+", so KICK does not restart them either.")
+		return
+	}
+	for _, complaint := range r.Misread(w.annotated()) {
+		m.say(w.located(), complaint)
+	}
+	m.sayIf(!r.first && r.ambiguous(w), w, `KICK reads annotations as Reloader 1 does, and version 2 may differ: "True" and "1" are on, `+
+		`any other word is off, and an exclusion on the workload also counts for its Pod template. Write "true" or "false", in one place.`)
+	if idle := !asked && len(w.Consumes) == 0; !restarts || idle || !m.reaches(w) {
+		return
+	}
+	m.sayIf(r.on("reload-on-delete"), w, deletions)
+	m.sayIf(!r.on("reload-on-create"), w, "creating a source counts as a change for KICK, such as an optional Secret that comes late. "+
+		"To leave a source out, label it kick.dev/ignore=true.")
+	_, pauses := r.pause(w)
+	m.sayIf(pauses && m.honors, w, "KICK does not read pause-period, and restarts sooner. Give them a copy of the policy, with that "+
+		"period as restart.quietPeriod and restart.maxQuiet.")
+	if w.Kind == string(v1alpha1.ArgoRollout) {
+		m.sayIf(w.Replicas == 1, w, "downtime at each restart, because Argo Rollouts evicts the only Pod before it starts another. "+
+			"The policy permits that with restart.downtime: Accept. Run two replicas to avoid it.")
+		m.sayIf(w.Staged && w.Annotations[r.RolloutStrategy] != "restart", w, "Reloader sends a change through the canary steps or the "+
+			"blue-green preview. KICK sets restartAt, which skips them. To keep them, give the source a new name for each change.")
+		m.sayIf(w.Referenced != "", w, "KICK follows the template behind a workloadRef, which Reloader does not read. To opt out, set "+
+			r.Auto+" to false on the Rollout.")
+	}
+}
+
+const deletions = "KICK does not restart when a source is deleted, as Wave and --reload-on-delete do. Run kubectl kick restart then."
+
+// reaches reports whether a printed policy can restart a workload, and says why not.
+func (m *Migration) reaches(w Workload) bool {
+	why := unsupported[w.Kind]
+	switch {
+	case w.Kind == string(v1alpha1.ArgoRollout) && !m.honors:
+		why = "these policies restart no Rollout. Use --honor."
+	case !m.manages(w.Namespace):
+		why = "KICK manages nothing in its own namespace, or in one that it does not watch. Move them, or restart them yourself."
+	case w.runBy != nil && m.honors && slices.ContainsFunc(m.Reloaders, func(r Reloader) bool { return r.Restarts(*w.runBy, nil) }):
+		return false
+	case w.runBy != nil:
+		why = "KICK never restarts a Deployment behind a workloadRef. Annotate its Rollout, and run migrate --honor again."
+	}
+	m.sayIf(why != "", w, why)
+	return why == ""
+}
+
+var unsupported = map[string]string{
+	"CronJob":          "KICK starts no Job of a CronJob. The next run has the change, or run kubectl create job --from=cronjob/NAME.",
+	"Job":              "KICK does not run a Job again. Delete it and create it anew after a change.",
+	"DeploymentConfig": "KICK restarts no DeploymentConfig. Make it a Deployment, or run oc rollout latest after a change.",
+}
+
+// ambiguous reports whether the annotations rely on the lenient reading of Reloader 1.
+func (r *Reloader) ambiguous(w Workload) bool {
+	loose := func(name string) bool {
+		plain := []string{"", "true", "false"}
+		return !slices.Contains(plain, w.Annotations[name]) || !slices.Contains(plain, w.TemplateAnnotations[name])
+	}
+	excludes := has(w.Annotations, r.SecretExclude) || has(w.Annotations, r.ConfigMapExclude)
+	apart := excludes && r.Triggers(foreign.Annotated{Pod: w.TemplateAnnotations}, false).Asked()
+	return apart || slices.ContainsFunc([]string{r.Auto, r.SecretAuto, r.ConfigMapAuto, r.ClassAuto}, loose)
+}
+
+func (m *Migration) compareWave(w Workload) {
+	for _, complaint := range foreign.UnhonouredOfWave(w.annotated()) {
+		m.say(w.located(), complaint)
+	}
+	m.sayIf(has(w.Annotations, foreign.WaveStopped), w, "Wave keeps their new Pods from being scheduled, since a source is missing. "+
+		"Before Wave goes, create that source, or set schedulerName in the Pod template back.")
+	if w.Waved() && m.reaches(w) {
+		m.say(w.located(), deletions)
+		extras := strings.TrimSpace(w.Annotations[foreign.WaveSecrets] + w.Annotations[foreign.WaveConfigMaps])
+		m.sayIf(extras != "" && !m.honors, w, fewerSources)
+	}
+}
+
+// always are the differences that concern every workload.
+var always = []string{
+	"KICK restarts later. It waits for 5s without a change (restart.quietPeriod) and 30s between two restarts (minInterval), for " +
+		"running rollouts, for Helm (helm: Ignore) and for PodDisruptionBudgets (disruptionBudgets: Ignore). At most 50 workloads " +
+		"restart at once (chart value maxConcurrentRestarts).",
+	"KICK restarts by the annotation kubectl.kubernetes.io/restartedAt, whatever the --reload-strategy. Let your GitOps tool " +
+		"ignore that. Removing STAKATER_* or another tool's mark from a Pod template restarts it once.",
+	"While both tools run, a change restarts twice if the other is slower than the quiet period. Raise it meanwhile.",
+}
+
+// notification is printed as a comment, because it needs a namespace and a Secret.
+const notification = `# Reloader's messages stop (ALERT_ON_RELOAD). Set the chart values notifications.allowedHosts and clusterName. In each
+# namespace, put the address into a Secret team-chat (key url, label kick.dev/notification=true), and apply:
+#   apiVersion: kick.dev/v1alpha1
+#   kind: KickNotification
+#   metadata: {name: team-chat}
+#   spec: {events: [Succeeded, Failed], format: Slack, secretRef: {name: team-chat}}   # or format: JSON`

@@ -1,0 +1,220 @@
+package migrate
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/kick-dev/kick/internal/core/foreign"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// setting is a flag of Reloader, with the keys under which versions 1 and 2 publish it.
+type setting struct {
+	flag, published string
+	// name is the annotation that the setting renames, if any.
+	name *string
+}
+
+// settingsOf lists the settings that change what Reloader restarts.
+//
+// Source for version 1: pkg/common/common.go and internal/pkg/util/util.go of stakater/Reloader.
+func settingsOf(n *foreign.Names) []setting {
+	return []setting{
+		{"auto-reload-all", "autoReloadAll", nil},
+		{"is-Argo-Rollouts", "isArgoRollouts argoRolloutsEnabled", nil},
+		{"enable-csi-integration", "enableCSIIntegration csiIntegrationEnabled", nil},
+		{"reload-on-create", "reloadOnCreate", nil},
+		{"reload-on-delete", "reloadOnDelete", nil},
+		{"webhook-url", "webhookUrl", nil},
+		{"alert-on-reload", "alerting.enabled", nil},
+		{"resources-to-ignore", "resourcesToIgnore ignoredResources", nil},
+		{"ignored-workload-types", "workloadTypesToIgnore ignoredWorkloads", nil},
+		{"namespaces", "watchedNamespaces", nil},
+		{"watch-namespace", "watchedNamespace", nil},
+		{"namespaces-to-ignore", "namespacesToIgnore ignoredNamespaces", nil},
+		{"namespace-selector", "namespaceSelectors", nil},
+		{"resource-label-selector", "resourceSelectors", nil},
+		{"auto-annotation", "reloaderAutoAnnotation annotations.auto", &n.Auto},
+		{"auto-search-annotation", "autoSearchAnnotation annotations.search", &n.Search},
+		{"search-match-annotation", "searchMatchAnnotation annotations.match", &n.Match},
+		{"ignore-annotation", "ignoreResourceAnnotation annotations.ignore", &n.Ignore},
+		{"pause-deployment-annotation", "pauseDeploymentAnnotation annotations.pausePeriod", &n.PausePeriod},
+		{"pause-deployment-time-annotation", "pauseDeploymentTimeAnnotation annotations.pausedAt", &n.PausedAt},
+		{"rollout-strategy-annotation", "rolloutStrategyAnnotation annotations.rolloutStrategy", &n.RolloutStrategy},
+		{"secret-auto-annotation", "secretReloaderAutoAnnotation annotations.secretAuto", &n.SecretAuto},
+		{"secret-annotation", "secretUpdateOnChangeAnnotation annotations.secretReload", &n.SecretReload},
+		{"secret-exclude-annotation", "secretExcludeReloaderAnnotation annotations.secretExclude", &n.SecretExclude},
+		{"configmap-auto-annotation", "configmapReloaderAutoAnnotation annotations.configmapAuto", &n.ConfigMapAuto},
+		{"configmap-annotation", "configmapUpdateOnChangeAnnotation annotations.configmapReload", &n.ConfigMapReload},
+		{"configmap-exclude-annotation", "configmapExcludeReloaderAnnotation annotations.configmapExclude", &n.ConfigMapExclude},
+		{"secretproviderclass-auto-annotation", "secretProviderClassReloaderAutoAnnotation annotations.secretProviderClassAuto",
+			&n.ClassAuto},
+		{"secretproviderclass-annotation", "secretProviderClassUpdateOnChangeAnnotation annotations.secretProviderClassReload",
+			&n.ClassReload},
+		{"secretproviderclass-exclude-annotation", "secretProviderClassExcludeReloaderAnnotation annotations.secretProviderClassExclude",
+			&n.ClassExclude},
+	}
+}
+
+// harmless matches the flags and published keys that need no counterpart, or whose difference is always said.
+var harmless = regexp.MustCompile(`(?i)^(log-?(format|level)|enable-?(ha|pprof)|(pprof|metrics|health)-?addr|leader-?election.*|` +
+	`sync-?(after-?restart|period)|(reload|argoRollout)-?strategy|alert(-|ing\.).*|is-openshift|deploymentConfigEnabled|` +
+	`annotations\.(prefix|lastReloadedFrom))$`)
+
+// readPublished reads the ConfigMap Info, in the layout of either version.
+func (r *Reloader) readPublished(data map[string]string) {
+	published, first := data["reloaderOptions"]
+	if config, second := data["config"]; second {
+		published, first = config, false
+	}
+	var tree map[string]any
+	if json.Unmarshal([]byte(published), &tree) != nil {
+		r.note("has a ConfigMap %s without readable settings.", Info)
+		return
+	}
+	r.first = first
+	r.readTree("", tree)
+}
+
+func (r *Reloader) readTree(prefix string, tree map[string]any) {
+	settings := settingsOf(&r.Names)
+	for _, key := range slices.Sorted(maps.Keys(tree)) {
+		value := ""
+		switch typed := tree[key].(type) {
+		case map[string]any:
+			r.readTree(prefix+key+".", typed)
+		case []any:
+			for _, entry := range typed {
+				value += fmt.Sprint(entry, ",")
+			}
+		case string, bool, float64:
+			value = fmt.Sprint(typed)
+		}
+		named := func(s setting) bool {
+			return slices.Contains(strings.Fields(strings.ToLower(s.published)), strings.ToLower(prefix+key))
+		}
+		if i := slices.IndexFunc(settings, named); i >= 0 {
+			r.flags[settings[i].flag] = value
+		} else if !slices.Contains([]string{"", "false", "0"}, value) && !harmless.MatchString(prefix+key) {
+			r.unknown = append(r.unknown, prefix+key)
+		}
+	}
+}
+
+// readContainer lays the environment over the published settings, and the arguments over both.
+func (r *Reloader) readContainer(container *corev1.Container, env map[string]string) {
+	given := r.readArguments(slices.Concat(container.Command, container.Args), env)
+	for _, s := range settingsOf(&r.Names) {
+		value, set := given[s.flag]
+		if fromEnvironment := !r.first || s.flag == "alert-on-reload"; !set && fromEnvironment {
+			value, set = env[strings.ToUpper(strings.ReplaceAll(s.flag, "-", "_"))]
+		}
+		delete(given, s.flag)
+		if !set && s.flag == "watch-namespace" {
+			value, set = env["KUBERNETES_NAMESPACE"]
+		}
+		switch _, published := r.flags[s.flag]; {
+		case !set:
+		case !strings.Contains(value, hidden):
+			r.flags[s.flag] = value
+		case published:
+		case s.flag == "webhook-url", s.flag == "alert-on-reload":
+			r.flags[s.flag] = "true"
+		default:
+			r.note("takes --%s from a Secret or an unreadable variable. The policies lack this setting: add it.", s.flag)
+		}
+	}
+	for _, flag := range slices.Sorted(maps.Keys(given)) {
+		if !harmless.MatchString(flag) {
+			r.unknown = append(r.unknown, "--"+flag)
+		}
+	}
+}
+
+// readArguments returns the value of each flag, known or not. The values of a repeated list add up.
+func (r *Reloader) readArguments(arguments []string, env map[string]string) map[string]string {
+	var all []string
+	for _, argument := range arguments {
+		switch argument = expand(argument, env); {
+		case strings.Contains(argument, " --"): // The command line of a shell.
+			all = append(all, strings.Fields(argument)...)
+		case argument == hidden:
+			r.note("takes an argument from a Secret or an unreadable variable. Check that the policies have that setting.")
+			fallthrough
+		default:
+			all = append(all, argument)
+		}
+	}
+	given := map[string]string{}
+	for i, argument := range all {
+		if !strings.HasPrefix(argument, "--") || argument == "--" {
+			continue
+		}
+		flag, value, joined := strings.Cut(argument[2:], "=")
+		if !joined {
+			value = "true"
+			if flag != "auto-reload-all" && flag != "enable-csi-integration" && i+1 < len(all) && !strings.HasPrefix(all[i+1], "-") {
+				value = all[i+1]
+			}
+		}
+		if value = strings.Trim(value, `"'`); list.MatchString(flag) {
+			value = given[flag] + "," + value
+		}
+		given[flag] = value
+	}
+	return given
+}
+
+var list = regexp.MustCompile(`(-ignore|-selector|-types|^namespaces)$`)
+
+func (r *Reloader) on(flag string) bool {
+	on, _ := strconv.ParseBool(r.flags[flag])
+	return on
+}
+
+func (r *Reloader) list(flag string) []string { return words.Split(r.flags[flag]) }
+
+// settled interprets the flags once all are read.
+func (r *Reloader) settled() Reloader {
+	for _, s := range settingsOf(&r.Names) {
+		switch name := r.flags[s.flag]; {
+		case s.name == nil, name == "":
+		case len(validation.IsQualifiedName(strings.ToLower(name))) > 0:
+			r.note("has a --%s that no annotation can have, so the policies go by the usual name.", s.flag)
+			delete(r.flags, s.flag)
+		default:
+			*s.name = name
+		}
+	}
+	if r.only = r.list("namespaces"); r.only == nil {
+		r.only = r.list("watch-namespace")
+	}
+	r.namespaces, r.sources = r.selector("namespace-selector"), r.selector("resource-label-selector")
+	if len(r.unknown) > 0 {
+		r.note("has settings that migrate does not know, so the policies lack them: %s.", strings.Join(r.unknown, ", "))
+	}
+	return *r
+}
+
+// selector parses requirements as Reloader does: key:value stands for key=value, and the value * for any.
+func (r *Reloader) selector(flag string) labels.Selector {
+	terms := r.list(flag)
+	for i, term := range terms {
+		terms[i] = strings.TrimSuffix(strings.Replace(term, ":", "=", 1), "=*")
+	}
+	selector, err := labels.Parse(strings.Join(terms, ","))
+	if _, expressible := labelSelector(selector); err != nil || !expressible {
+		r.note("has a --%s that no policy can express, so everything counts as selected. Add a selector to the policies.", flag)
+		return labels.Everything()
+	}
+	return selector
+}
