@@ -46,7 +46,8 @@ func Redescribed(before, after client.Object) bool {
 // sameTemplate compares what policies select by, and the sources.
 func sameTemplate(old, now *PodTemplate) bool {
 	return maps.Equal(old.labels, now.labels) && sameInstructions(old.annotations, now.annotations) &&
-		reflect.DeepEqual(old.references, now.references) && reflect.DeepEqual(old.classes, now.classes) && slices.Equal(old.declared, now.declared)
+		reflect.DeepEqual(old.references, now.references) && reflect.DeepEqual(old.classes, now.classes) &&
+		slices.Equal(old.declared, now.declared)
 }
 
 // sameInstructions compares annotations, except for those that every restart changes.
