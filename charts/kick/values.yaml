@@ -20,7 +20,8 @@ commonLabels: {}
 platform: Auto
 
 # Flag --watch-namespaces: the namespaces to work in; empty means all. The namespaces have to exist. With a
-# list, KICK gets Roles in these namespaces and its own, and no cluster-wide rights.
+# list, KICK gets Roles in these namespaces and its own, and no cluster-wide permission on workloads or
+# Secrets.
 watchNamespaces: []
 
 # Flag --follow-secrets: restart workloads when their Secrets change. If false, KICK follows only ConfigMaps
@@ -60,7 +61,8 @@ serviceAccount:
 # ValidatingAdmissionPolicies let KICK's service account write only what KICK needs: restart times and KICK's
 # annotations on workloads, the caBundle of its webhooks, and its two Secrets. Deny refuses other writes. Warn
 # allows and audits them; choose it if a mutating webhook edits workloads during a restart. None installs no
-# policies. Empty means Deny, or None with watchNamespaces, because the policies are cluster-wide.
+# policies. Empty means Deny if KICK has a ClusterRole, and otherwise None, because the policies are
+# cluster-wide.
 admissionPolicy: ""
 
 # Roles for the people who work with KICK.

@@ -19,7 +19,8 @@ func TestOneValueChoosesWhatTheAdmissionPoliciesDo(t *testing.T) {
 		`admissionPolicy: None`:     nil,
 		`webhook: {enabled: false}`: {"kick-secrets [Deny Audit]", "kick-workloads [Deny Audit]"},
 		`watchNamespaces: [shop]`:   nil,
-		`{watchNamespaces: [shop], admissionPolicy: Deny}`: denying,
+		`{watchNamespaces: [shop], admissionPolicy: Deny}`:     denying,
+		`{watchNamespaces: [shop], certManager: {use: Never}}`: denying,
 	} {
 		t.Run(values, func(t *testing.T) {
 			all := standard(values).mustRender(t)

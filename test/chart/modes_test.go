@@ -299,7 +299,11 @@ func TestWithoutTheWebhookEditingGivesNoRightToWriteRequests(t *testing.T) {
 func TestPeopleGetRolesInSomeNamespaces(t *testing.T) {
 	all := standard(`watchNamespaces: [shop]`).mustRender(t)
 	for _, name := range []string{"kick-view", "kick-edit", "kick-restart", "kick-override"} {
-		only(t, all, func(r *rbacv1.Role) bool { return r.Name == name && r.Namespace == "shop" })
+		role := only(t, all, func(r *rbacv1.Role) bool { return r.Name == name && r.Namespace == "shop" })
+		reads := slices.ContainsFunc(role.Rules, func(rule rbacv1.PolicyRule) bool { return slices.Contains(rule.Verbs, "list") })
+		if reads == (name == "kick-override") {
+			t.Errorf("whether %s permits reading: %t", name, reads)
+		}
 	}
 }
 

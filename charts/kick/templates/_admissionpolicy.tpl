@@ -2,7 +2,8 @@
 What the API server does with a write that KICK never makes: Deny, Warn or None. An upgrade with --reuse-values may lack the value.
 */}}
 {{- define "kick.admissionPolicy" -}}
-{{- default (ternary "None" "Deny" (gt (len .Values.watchNamespaces) 0)) .Values.admissionPolicy -}}
+{{- $hasClusterRole := or (not .Values.watchNamespaces) (eq (include "kick.selfSigns" .) "true") -}}
+{{- default (ternary "Deny" "None" $hasClusterRole) .Values.admissionPolicy -}}
 {{- end -}}
 
 {{/*

@@ -79,6 +79,9 @@ metadata:
   labels:
     {{- include "kick.labels" $ | nindent 4 }}
 rules:
+{{- if eq $role "edit" }}{{/* No aggregation adds the permission to read. */}}
+{{ include "kick.viewRules" $ }}
+{{- end }}
 {{ include $rules $ }}
 {{- end }}
 {{- end }}
