@@ -23,21 +23,21 @@ func (p Policy) Overrides(lenient Policy, workload Workload, now time.Time) (los
 	chooses := !lenient.OnlyRestrains
 	manage, choosesGuard := chooses && !p.OnlyRestrains, chooses || lenient.Guard == v1alpha1.GuardRedirect
 	for _, each := range []struct {
-		lost bool
+		applies, lost bool
 		Setting
 	}{
-		{stricter && choosesGuard, Setting{"guard", string(lenient.Guard)}},
-		{chooses && lenient.IgnoresBudgets && !p.IgnoresBudgets, Setting{"restart.disruptionBudgets", "Ignore"}},
-		{chooses && lenient.IgnoresHelm && !p.IgnoresHelm, Setting{"restart.helm", "Ignore"}},
-		{manage && lenient.AcceptsDowntime && !p.AcceptsDowntime, Setting{"restart.downtime", "Accept"}},
-		{manage && lenient.Trusts && !p.Trusts, Setting{"adoption", "Trust"}},
-		{manage && lenient.ByKey && !p.ByKey, Setting{"discovery.granularity", "Key"}},
-		{manage && lenient.ignoresGenerated && !p.ignoresGenerated, Setting{"discovery.generatedSources", "Ignore"}},
-		{manage && lenient.Honors() && !p.Honors(), Setting{"discovery.honor", strings.ReplaceAll(fmt.Sprint(lenient.honor), " ", ", ")}},
-		{manage && !lenient.Wants(v1alpha1.Secret) && p.Wants(v1alpha1.Secret), Setting{"discovery.sourceKinds", "[ConfigMap]"}},
-		{manage && !lenient.Wants(v1alpha1.ConfigMap) && p.Wants(v1alpha1.ConfigMap), Setting{"discovery.sourceKinds", "[Secret]"}},
+		{choosesGuard, stricter, Setting{"guard", string(lenient.Guard)}},
+		{chooses, lenient.IgnoresBudgets && !p.IgnoresBudgets, Setting{"restart.disruptionBudgets", "Ignore"}},
+		{chooses, lenient.IgnoresHelm && !p.IgnoresHelm, Setting{"restart.helm", "Ignore"}},
+		{manage, lenient.AcceptsDowntime && !p.AcceptsDowntime, Setting{"restart.downtime", "Accept"}},
+		{manage, lenient.Trusts && !p.Trusts, Setting{"adoption", "Trust"}},
+		{manage, lenient.ByKey && !p.ByKey, Setting{"discovery.granularity", "Key"}},
+		{manage, lenient.ignoresGenerated && !p.ignoresGenerated, Setting{"discovery.generatedSources", "Ignore"}},
+		{manage, lenient.Honors() && !p.Honors(), Setting{"discovery.honor", strings.ReplaceAll(fmt.Sprint(lenient.honor), " ", ", ")}},
+		{manage, !lenient.Wants(v1alpha1.Secret) && p.Wants(v1alpha1.Secret), Setting{"discovery.sourceKinds", "[ConfigMap]"}},
+		{manage, !lenient.Wants(v1alpha1.ConfigMap) && p.Wants(v1alpha1.ConfigMap), Setting{"discovery.sourceKinds", "[Secret]"}},
 	} {
-		if each.lost {
+		if each.applies && each.lost {
 			lost = append(lost, each.Setting)
 		}
 	}
