@@ -71,15 +71,19 @@ func (c *Controller) workloadRule() rule {
 }
 
 // isStep reports whether an update only takes a rollout further without completing it. KICK's own stamp is the first such step.
+// The controller's first answer to somebody else's change is no step: an autoscaler could otherwise keep KICK from ever seeing that answer.
 func (c *Controller) isStep(before, after client.Object) bool {
 	old, _ := workload.Of(before)
 	current, _ := workload.Of(after)
 	switch {
 	case current.Rollout().Complete, workload.Redescribed(before, after):
 		return false
-	case old.Stamp() != current.Stamp():
+	case old.Stamp() != current.Stamp(), old.Unseen():
 		present, _ := c.latest(context.Background(), current.Key)
-		return present != nil && present.Status.CurrentRollout != nil && present.Status.CurrentRollout.Stamp == current.Stamp()
+		if present == nil || !stored.Restarting(&present.Status) {
+			return false
+		}
+		return present.Status.CurrentRollout != nil && present.Status.CurrentRollout.Stamp == current.Stamp()
 	default:
 		return old.Generation() == current.Generation() && !old.Rollout().Complete
 	}

@@ -37,6 +37,7 @@ var effects = map[string]struct{ values, upon string }{
 	"maxConcurrentRestarts":                  {values: `maxConcurrentRestarts: 3`},
 	"historyTTL":                             {values: `historyTTL: 48h`},
 	"requestTTL":                             {values: `requestTTL: 1h`},
+	"clusterName":                            {values: `clusterName: production`},
 	"workers":                                {values: `workers: 3`},
 	"gitOps.argoCDNamespaces":                {values: `gitOps: {argoCDNamespaces: [gitops]}`},
 	"gitOps.argoCDLocalDestinations":         {values: `gitOps: {argoCDLocalDestinations: [production]}`},

@@ -36,7 +36,7 @@ func (p *Policy) parseReloader(given *v1alpha1.ReloaderSettings, path *field.Pat
 		p.autoReloadAll, p.renames = settings.AutoReloadAll, len(settings.Annotations) > 0
 		p.reloader, faults = foreign.Renamed(settings.Annotations, path.Child("annotations"))
 	} else if given != nil {
-		faults = append(faults, field.Forbidden(path, "has no effect unless the policy honours Reloader; add Reloader to spec.discovery.honor"))
+		faults = append(faults, field.Forbidden(path, "has no effect without Reloader in spec.discovery.honor; add it there"))
 	}
 	return faults
 }
