@@ -21,8 +21,12 @@ type Pool[V any] struct {
 	known map[string]V
 }
 
-// Share returns the value stored under the key. If there is none, it calls value and stores the result.
+// Share returns the value stored under the key. If there is none, it calls value and stores the result. A long key is not stored, because
+// a pool outlives the objects: anybody could fill it by updating one large object.
 func (p *Pool[V]) Share(key string, value func(key string) V) V {
+	if len(key) > maxLength {
+		return value(key)
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if known, ok := p.known[key]; ok {
@@ -44,7 +48,7 @@ var (
 
 // String returns a shared copy of the text. Use it for common texts such as namespaces, kinds and reasons, not for unique ones.
 func String(text string) string {
-	if text == "" || len(text) > maxLength {
+	if text == "" {
 		return text
 	}
 	return texts.Share(text, func(key string) string { return key })
@@ -55,11 +59,7 @@ func Map(set map[string]string) map[string]string {
 	if len(set) == 0 {
 		return set
 	}
-	key := keyOf(set)
-	if len(key) > maxLength {
-		return set
-	}
-	return sets.Share(key, func(string) map[string]string { return set })
+	return sets.Share(keyOf(set), func(string) map[string]string { return set })
 }
 
 // keyOf encodes a map unambiguously. Labels and annotations never contain NUL.
