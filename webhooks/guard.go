@@ -116,6 +116,13 @@ func (g *guard) gather(ctx context.Context, request admission.Request, old, upda
 		judged.timing, judged.historyRead = timingOf(old, updated, g.clock.Now()), true
 	}
 	policies, err := g.scopes.Policies(ctx, request.Namespace)
+	if err == nil && old.ofFlagger() { // A primary opts out by the annotations of its target, which the write lacks.
+		var primary *workload.Workload
+		if primary, err = g.scopes.Workloads.Cached(ctx, writtenTo(request)); primary != nil {
+			joined := primary.Described()
+			policies = slices.DeleteFunc(policies, func(p policy.Policy) bool { return p.Covers(joined) && !p.SelectsWorkload(joined) })
+		}
+	}
 	judged.guards = policy.Guards(policies, old.described(), updated.described(), g.clock.Now())
 	return judged, err
 }

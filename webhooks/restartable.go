@@ -98,10 +98,14 @@ const flaggerID place = "flagger-id"
 
 // promotes reports whether a write is Flagger's promotion, which copies the target's template to the primary with any stamp on it.
 func promotes(old, updated restartable) bool {
-	return updated.stamp(flaggerID) != nil && !ptr.Equal(old.stamp(flaggerID), updated.stamp(flaggerID)) &&
-		slices.ContainsFunc(old.Metadata.Owners, func(owner metav1.OwnerReference) bool {
-			return ptr.Deref(owner.Controller, false) && owner.Kind == "Canary" && strings.HasPrefix(owner.APIVersion, "flagger.app/")
-		})
+	return updated.stamp(flaggerID) != nil && !ptr.Equal(old.stamp(flaggerID), updated.stamp(flaggerID)) && old.ofFlagger()
+}
+
+// ofFlagger reports whether a Canary of Flagger controls the workload.
+func (r restartable) ofFlagger() bool {
+	return slices.ContainsFunc(r.Metadata.Owners, func(owner metav1.OwnerReference) bool {
+		return ptr.Deref(owner.Controller, false) && owner.Kind == "Canary" && strings.HasPrefix(owner.APIVersion, "flagger.app/")
+	})
 }
 
 // skew is how far the clock of a person who restarts a Rollout may be ahead.

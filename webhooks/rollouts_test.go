@@ -169,3 +169,19 @@ func TestTheAbsenceOfRolloutsIsAskedOnceInAWhile(t *testing.T) {
 		t.Errorf("asked %d times, want twice", asked)
 	}
 }
+
+func TestAPrimaryWhoseTargetOptsOutIsNotGuarded(t *testing.T) {
+	all := managing()
+	all.Spec.Discovery.Honor = []v1alpha1.Tool{v1alpha1.Reloader}
+	all.Spec.Discovery.Reloader = &v1alpha1.ReloaderSettings{AutoReloadAll: true}
+	for auto, want := range map[string]rule{"false": ruleNotGuarded, "": ruleForeignRestart} {
+		target := stamped(nil)
+		target.Annotations = map[string]string{"reloader.stakater.com/auto": auto}
+		g := newGuard(t, interceptor.Funcs{}, all.DeepCopy(), target, primaryOfWeb("1", nil))
+		written := update(t, primaryOfWeb("1", nil), primaryOfWeb("1", new("now")))
+		written.Name = "web-primary"
+		if got := g.Handle(t.Context(), written); got.AuditAnnotations[auditRule] != string(want) {
+			t.Errorf("auto is %q: %v, want %s", auto, got.AuditAnnotations, want)
+		}
+	}
+}
