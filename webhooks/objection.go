@@ -43,6 +43,9 @@ func objection(of verdict) string {
 		return named(of.policy) + " cannot redirect a restartAt in the future. When it is time, run:"
 	case of.place == workload.RestartAt && fromManifest:
 		return named(of.policy) + " decides when this restarts, and this manifest brings a new spec.restartAt. Remove that field, and run:"
+	case of.place == registration.RancherAnnotation && fromManifest:
+		return named(of.policy) + " decides when this restarts, and this manifest brings a new " + string(of.place) +
+			". Remove that annotation from the manifest. For a restart, run:"
 	case of.place == registration.RancherAnnotation && of.effect == deny:
 		return named(of.policy) + " decides when this restarts, and a new " + string(of.place) + " is a restart. " +
 			"Rancher's Redeploy works with guard: Redirect. Or run:"

@@ -3,6 +3,7 @@ package webhooks
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -92,6 +93,17 @@ func TestEnforceRefusesRanchersRedeployAndAllowsItsEdits(t *testing.T) {
 	for rolls, want := range map[bool]effect{false: deny, true: allow} {
 		if got := judge(foreign(func(w *write) { w.place, w.rolls = registration.RancherAnnotation, rolls })); got.effect != want {
 			t.Errorf("with a new template %t: %+v", rolls, got)
+		}
+	}
+}
+
+func TestAManifestWithRanchersAnnotationIsNotSentToRedirect(t *testing.T) {
+	for _, guard := range []v1alpha1.GuardMode{v1alpha1.GuardEnforce, v1alpha1.GuardRedirect} {
+		decision := judge(foreign(func(w *write) {
+			w.place, w.declared, w.guards = registration.RancherAnnotation, true, []policy.Policy{with(parse(t, managing()), mode(guard))}
+		}))
+		if got := objection(decision); !strings.Contains(got, "cattle.io/timestamp. Remove that annotation from the manifest") {
+			t.Errorf("%s: %s", guard, got)
 		}
 	}
 }
