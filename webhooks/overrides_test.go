@@ -86,3 +86,17 @@ func TestAClusterPolicyWithoutAPurposeGetsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestPoliciesForDifferentKindsOfSourcesKeepTheirOwnDiscovery(t *testing.T) {
+	secrets, configMaps := managing(), managing()
+	secrets.Name, secrets.Spec.Discovery.SourceKinds = "secrets", []v1alpha1.SourceKind{v1alpha1.Secret}
+	configMaps.Spec.Discovery.SourceKinds = []v1alpha1.SourceKind{v1alpha1.ConfigMap}
+	configMaps.Spec.Discovery.Granularity = v1alpha1.GranularityKey
+	if got := overridesOfWeb(parse(t, secrets), parse(t, configMaps)); got != nil {
+		t.Errorf("beside a policy for Secrets: %q", got)
+	}
+	secrets.Spec.Discovery.SourceKinds = nil
+	if got := overridesOfWeb(parse(t, secrets), parse(t, configMaps)); len(got) != 2 {
+		t.Errorf("beside a policy for both kinds: %q, want granularity and sourceKinds", got)
+	}
+}

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,9 @@ func (p Policy) Overrides(lenient Policy, workload Workload, now time.Time) (los
 	// The lenient settings of a policy that only restricts leave the choice to other policies.
 	chooses := !lenient.OnlyRestrains
 	manage, choosesGuard := chooses && !p.OnlyRestrains, chooses || lenient.Guard == v1alpha1.GuardRedirect
+	// A policy's settings for sources concern only the kinds that it follows.
+	both := func(kind v1alpha1.SourceKind) bool { return p.Wants(kind) && lenient.Wants(kind) }
+	follow := manage && slices.ContainsFunc([]v1alpha1.SourceKind{v1alpha1.Secret, v1alpha1.ConfigMap}, both)
 	for _, each := range []struct {
 		applies, lost bool
 		Setting
@@ -31,11 +35,11 @@ func (p Policy) Overrides(lenient Policy, workload Workload, now time.Time) (los
 		{chooses, lenient.IgnoresHelm && !p.IgnoresHelm, Setting{"restart.helm", "Ignore"}},
 		{manage, lenient.AcceptsDowntime && !p.AcceptsDowntime, Setting{"restart.downtime", "Accept"}},
 		{manage, lenient.Trusts && !p.Trusts, Setting{"adoption", "Trust"}},
-		{manage, lenient.ByKey && !p.ByKey, Setting{"discovery.granularity", "Key"}},
-		{manage, lenient.ignoresGenerated && !p.ignoresGenerated, Setting{"discovery.generatedSources", "Ignore"}},
-		{manage, lenient.Honors() && !p.Honors(), Setting{"discovery.honor", strings.ReplaceAll(fmt.Sprint(lenient.honor), " ", ", ")}},
-		{manage, !lenient.Wants(v1alpha1.Secret) && p.Wants(v1alpha1.Secret), Setting{"discovery.sourceKinds", "[ConfigMap]"}},
-		{manage, !lenient.Wants(v1alpha1.ConfigMap) && p.Wants(v1alpha1.ConfigMap), Setting{"discovery.sourceKinds", "[Secret]"}},
+		{follow, lenient.ByKey && !p.ByKey, Setting{"discovery.granularity", "Key"}},
+		{follow, lenient.ignoresGenerated && !p.ignoresGenerated, Setting{"discovery.generatedSources", "Ignore"}},
+		{follow, lenient.Honors() && !p.Honors(), Setting{"discovery.honor", strings.ReplaceAll(fmt.Sprint(lenient.honor), " ", ", ")}},
+		{follow, !lenient.Wants(v1alpha1.Secret) && p.Wants(v1alpha1.Secret), Setting{"discovery.sourceKinds", "[ConfigMap]"}},
+		{follow, !lenient.Wants(v1alpha1.ConfigMap) && p.Wants(v1alpha1.ConfigMap), Setting{"discovery.sourceKinds", "[Secret]"}},
 	} {
 		if each.applies && each.lost {
 			lost = append(lost, each.Setting)
