@@ -32,6 +32,7 @@ func (g *Gathering) observeSources(ctx context.Context) error {
 		}
 		key := source.Key{Namespace: g.Workload.Key.Namespace, Source: reference.Source}
 		switch metadata, err := g.Scopes.Sources.Metadata(ctx, key); {
+		case apierrors.IsForbidden(err) && g.Scopes.Unseen != nil && !g.Facts.Scope.Wants(key.Kind): // It would not count anyway.
 		case apierrors.IsForbidden(err) && g.Scopes.Unseen != nil:
 			if record := g.Scopes.Unseen(key, err); record != nil {
 				g.Facts.Changes[key.Source] = record.ChangedAt

@@ -20,6 +20,9 @@ const AnySource = "*"
 func (s *Scopes) References(ctx context.Context, w *workload.Workload, scope policy.Scope) ([]deps.Reference, error) {
 	listed, open := scope.Listed()
 	for _, kind := range open {
+		if !scope.Wants(kind) {
+			continue
+		}
 		if scope.CannotRead(kind) {
 			listed = append(listed, deps.Source{Kind: kind, Name: AnySource})
 			continue

@@ -63,6 +63,9 @@ const (
 	Unseen     Standing = "Unseen"
 )
 
+// KindLeftOut begins the Detail of a source whose kind no policy follows.
+const KindLeftOut = "the sourceKinds of the policies leave out its kind"
+
 // Source is one Secret or ConfigMap that the workload consumes, or a person who asked for a restart.
 type Source struct {
 	Name     string   `json:"name"`

@@ -59,8 +59,10 @@ func (s *standings) read(ctx context.Context, scopes *facts.Scopes, target *work
 		key := source.Key{Namespace: target.Key.Namespace, Source: reference.Source}
 		metadata, err := scopes.Sources.Metadata(ctx, key)
 		if apierrors.IsForbidden(err) {
-			if !scope.Managed() { // For a managed workload, the gatherer calls unseen.
+			if !scope.Managed() {
 				s.bySource[reference.Source] = s.unmanaged()
+			} else if !scope.Wants(reference.Kind) { // For any other source, the gatherer calls unseen.
+				s.bySource[reference.Source] = s.omitted(policy.Unfollowed)
 			}
 			continue
 		}
@@ -93,13 +95,19 @@ func (s *standings) standing(
 	described := source.Described(reference, metadata)
 	state := s.recorded(key, metadata)
 	if omission := scope.Omission(described); omission != policy.Admitted {
-		state = explain.SourceState{Standing: explain.NotCovered, Detail: omissions[omission]}
-		if len(s.records.policies.unseen) > 0 {
-			state.Detail += "; a policy that you may not read may follow it"
-		}
+		state = s.omitted(omission)
 	}
 	if owner := policy.Generator(s.owners, described); owner != nil {
 		state.GeneratedBy = owner.Kind + " " + owner.Name
+	}
+	return state
+}
+
+// omitted is the state of a source that the readable policies leave out.
+func (s *standings) omitted(omission policy.Omission) explain.SourceState {
+	state := explain.SourceState{Standing: explain.NotCovered, Detail: omissions[omission]}
+	if len(s.records.policies.unseen) > 0 {
+		state.Detail += "; a policy that you may not read may follow it"
 	}
 	return state
 }
@@ -113,7 +121,7 @@ func (s *standings) unmanaged() explain.SourceState {
 }
 
 var omissions = map[policy.Omission]string{
-	policy.Unfollowed: "the sourceKinds of the policies leave out its kind",
+	policy.Unfollowed: explain.KindLeftOut,
 	policy.Unselected: "no dependencySelector of the policies selects it",
 	policy.Unasked:    "the annotations that the policies honour do not ask for it",
 	policy.Excluded:   "an annotation of Reloader excludes or ignores it",

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -21,10 +22,25 @@ import (
 )
 
 func TestAnUnreadableSecretDoesNotCountWithoutAPolicy(t *testing.T) {
+	if got := stateOfUnreadableSecret(t); got.Standing != explain.NotCovered {
+		t.Errorf("the Secret is %+v, want %s", got, explain.NotCovered)
+	}
+}
+
+func TestAnUnreadableSecretDoesNotCountUnderAPolicyForConfigMaps(t *testing.T) {
+	only := &v1alpha1.KickPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "only"}}
+	only.Spec.Discovery.SourceKinds = []v1alpha1.SourceKind{v1alpha1.ConfigMap}
+	if got := stateOfUnreadableSecret(t, only); got != (explain.SourceState{Standing: explain.NotCovered, Detail: explain.KindLeftOut}) {
+		t.Errorf("the Secret is %+v, want it left out for its kind", got)
+	}
+}
+
+func stateOfUnreadableSecret(t *testing.T, policies ...client.Object) explain.SourceState {
+	t.Helper()
 	web, _ := consumerOfMany()
 	app := &web.Spec.Template.Spec.Containers[0]
 	app.EnvFrom = app.EnvFrom[:1]
-	c := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(web).WithInterceptorFuncs(interceptor.Funcs{
+	c := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(append(policies, web)...).WithInterceptorFuncs(interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 			if _, is := object.(*metav1.PartialObjectMetadata); is {
 				return apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, key.Name, errors.New("no permission"))
@@ -44,7 +60,5 @@ func TestAnUnreadableSecretDoesNotCountWithoutAPolicy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := input.Standings[target.References()[0].Source].Standing; got != explain.NotCovered {
-		t.Errorf("the Secret is %q, want %s", got, explain.NotCovered)
-	}
+	return input.Standings[target.References()[0].Source]
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -184,6 +185,7 @@ func (r Report) writeWorkloads(w *text.Writer) {
 					sources(workload.Sources))
 			}
 		})
+		r.writeKindsLeftOut(w)
 	}
 	for _, workload := range r.Workloads {
 		if workload.Warning != "" {
@@ -198,6 +200,21 @@ func (r Report) writeWorkloads(w *text.Writer) {
 	}
 	if !r.OnlyRestrains {
 		r.writeRestarts(w)
+	}
+}
+
+// writeKindsLeftOut names the sources that the table lacks because of sourceKinds.
+func (r Report) writeKindsLeftOut(w *text.Writer) {
+	var names []string
+	for _, workload := range r.Workloads {
+		for _, source := range workload.Sources {
+			if strings.HasPrefix(source.Detail, explain.KindLeftOut) {
+				names = append(names, source.Name)
+			}
+		}
+	}
+	if slices.Sort(names); len(names) > 0 {
+		w.Line("Left out by spec.discovery.sourceKinds: %s", words.Some(slices.Compact(names)))
 	}
 }
 

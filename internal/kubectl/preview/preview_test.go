@@ -1,0 +1,24 @@
+package preview_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kick-dev/kick/internal/kubectl/explain"
+	"github.com/kick-dev/kick/internal/kubectl/preview"
+)
+
+func TestTheSourcesThatSourceKindsLeavesOutAreNamedOnce(t *testing.T) {
+	sources := []explain.Source{
+		{Name: "ConfigMap/settings", Standing: explain.Counts},
+		{Name: "ConfigMap/other", Standing: explain.NotCovered, Detail: "no dependencySelector of the policies selects it"},
+		{Name: "Secret/db", Standing: explain.NotCovered, Detail: explain.KindLeftOut},
+	}
+	report := preview.Report{Workloads: []preview.Workload{{Name: "web", Sources: sources}, {Name: "api", Sources: sources}}}
+	var out strings.Builder
+	err := report.WriteText(&out, time.Time{})
+	if err != nil || !strings.HasSuffix(out.String(), "\nLeft out by spec.discovery.sourceKinds: Secret/db\n") {
+		t.Errorf("%v:\n%s", err, &out)
+	}
+}
