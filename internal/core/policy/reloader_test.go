@@ -113,7 +113,7 @@ func TestBadSettingsForReloaderAreRefusedAndSelectNothing(t *testing.T) {
 		return likeReloader(v1alpha1.ReloaderSettings{AutoReloadAll: true, Annotations: names})
 	}
 	for want, discovery := range map[string]v1alpha1.Discovery{
-		"add Reloader to spec.discovery.honor":                          {Reloader: &v1alpha1.ReloaderSettings{AutoReloadAll: true}},
+		"without Reloader in spec.discovery.honor":                      {Reloader: &v1alpha1.ReloaderSettings{AutoReloadAll: true}},
 		"did you mean " + reloader.Auto:                                 with(renames{"reloader.stakater.com/atuo": "x.io/auto"}),
 		"did you mean " + reloader.Search:                               with(renames{"search": "x.io/search"}),
 		"write the usual name first":                                    with(renames{"x.io/auto": v1alpha1.AnnotationName(reloader.Auto)}),
