@@ -19,6 +19,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/argo"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/kubectl/migrate"
 )
@@ -38,7 +39,9 @@ func newMigrate(p *plugin) *cobra.Command {
 	}
 	cmd.RunE = p.withSession(func(ctx context.Context, s *session, _ []string) error {
 		cluster, err := migrationReader{s, everywhere || honor && !cmd.Flags().Changed("namespace")}.readCluster(ctx)
-		if err != nil {
+		if apierrors.IsForbidden(err) && !cmd.Flags().Changed("namespace") {
+			return fmt.Errorf("%w; to migrate one namespace, add -n NAMESPACE", err)
+		} else if err != nil {
 			return err
 		}
 		if honor {
@@ -59,7 +62,8 @@ type migrationReader struct {
 
 func (m migrationReader) readCluster(ctx context.Context) (migrate.Cluster, error) {
 	cluster := migrate.Cluster{
-		Reserved: m.KickNamespace, Namespaces: map[string]labels.Set{}, Sources: map[string]map[deps.Source]migrate.Source{},
+		Only: string(m.In(m.everywhere)), Reserved: m.KickNamespace,
+		Namespaces: map[string]labels.Set{}, Sources: map[string]map[deps.Source]migrate.Source{},
 	}
 	for _, read := range []func(context.Context, *migrate.Cluster) error{
 		m.managedWorkloads, m.unmanagedWorkloads, m.annotatedSources, m.reloaders, m.namespaceLabels, m.policies,
@@ -76,6 +80,9 @@ func (m migrationReader) policies(ctx context.Context, into *migrate.Cluster) er
 	installed, _ := m.Manager(ctx) // KICK may not be installed yet.
 	into.Watches, into.Whole = installed.Watches, m.everywhere && installed.Watches(metav1.NamespaceAll)
 	into.WithoutSecrets = installed.WithoutSecrets()
+	if installed != nil {
+		into.Release = installed.Deployment.Annotations["meta.helm.sh/release-name"]
+	}
 	if into.Whole {
 		var existing v1alpha1.ClusterKickPolicyList
 		if err := m.listIfAllowed(ctx, "ClusterKickPolicies ("+installed.PolicyReaderRemedy()+")", &existing); err != nil {
@@ -201,9 +208,10 @@ func unmanagedWorkload(object *unstructured.Unstructured, path []string) (migrat
 	}
 	steps, _, _ := unstructured.NestedSlice(object.Object, "spec", "strategy", "canary", "steps")
 	_, blueGreen, _ := unstructured.NestedMap(object.Object, "spec", "strategy", "blueGreen")
-	found.Staged, found.Replicas = len(steps) > 0 || blueGreen, 1
-	if replicas, set, _ := unstructured.NestedInt64(object.Object, "spec", "replicas"); set {
-		found.Replicas = replicas
+	found.Staged = len(steps) > 0 || blueGreen
+	if eviction := (argo.Eviction{Rollout: &argo.Rollout{}}); object.GetKind() == string(v1alpha1.ArgoRollout) {
+		err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, eviction.Rollout)
+		found.Downtime = err != nil || eviction.Downtime() != ""
 	}
 	var parsed corev1.PodTemplateSpec
 	template, _, err := unstructured.NestedMap(object.Object, path...)

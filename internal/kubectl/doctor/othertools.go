@@ -88,5 +88,5 @@ func (e *examination) beside(
 		return
 	}
 	e.found(Warning, "uninstall "+string(tool)+", or run: kubectl scale deployment/"+runs.Name+" -n "+runs.Namespace+" --replicas=0",
-		"%s runs in namespace %s, so both tools restart %s; it also passes KICK's windows", tool, runs.Namespace, words.Some(shared))
+		"%s runs in namespace %s, so both tools restart %s; it also bypasses KICK's windows", tool, runs.Namespace, words.Some(shared))
 }

@@ -44,6 +44,9 @@ func (m *Migration) compare() {
 		for _, note := range r.notes {
 			m.say("Reloader in "+r.Namespace, note)
 		}
+		if !r.first {
+			m.say("Reloader in "+r.Namespace, "may be version 2. These differences are verified only for version 1.")
+		}
 		if r.flags["webhook-url"] != "" {
 			m.say("Reloader in "+r.Namespace, "calls a webhook and restarts nothing (--webhook-url), so it gets no policy. The calls stop.")
 		} else if r.on("alert-on-reload") {
@@ -79,9 +82,10 @@ func (m *Migration) compareReloader(w Workload) {
 	for _, complaint := range r.Misread(w.annotated()) {
 		m.say(w.located(), complaint)
 	}
-	m.sayIf(!r.first && r.ambiguous(w), w, `KICK reads annotations as Reloader 1 does, and version 2 may differ: "True" and "1" are on, `+
-		`any other word is off, and an exclusion on the workload also counts for its Pod template. Write "true" or "false", in one place.`)
-	if idle := !asked && len(w.Consumes) == 0; !restarts || idle || !m.reaches(w) {
+	m.sayIf(!r.first && r.ambiguous(w), w, `KICK reads annotations as Reloader 1 does. To be safe with version 2, `+
+		`write only "true" or "false", and put exclusions next to the auto annotation.`)
+	itself := w.Namespace == m.Reserved && w.Labels["app.kubernetes.io/name"] == "kick"
+	if idle := !asked && len(w.Consumes) == 0; !restarts || idle || itself || !m.reaches(w) {
 		return
 	}
 	m.sayIf(r.on("reload-on-delete"), w, deletions)
@@ -91,16 +95,22 @@ func (m *Migration) compareReloader(w Workload) {
 	m.sayIf(pauses && m.honors, w, "KICK does not read pause-period, and restarts sooner. Give them a copy of the policy, with that "+
 		"period as restart.quietPeriod and restart.maxQuiet.")
 	if w.Kind == string(v1alpha1.ArgoRollout) {
-		m.sayIf(w.Replicas == 1, w, "downtime at each restart, because Argo Rollouts evicts the only Pod before it starts another. "+
-			"The policy permits that with restart.downtime: Accept. Run two replicas to avoid it.")
-		m.sayIf(w.Staged && w.Annotations[r.RolloutStrategy] != "restart", w, "Reloader sends a change through the canary steps or the "+
-			"blue-green preview. KICK sets restartAt, which skips them. To keep them, give the source a new name for each change.")
+		m.sayIf(w.Downtime, w, downtime)
+		m.sayIf(w.Staged && w.Annotations[r.RolloutStrategy] != "restart", w, skippedSteps)
 		m.sayIf(w.Referenced != "", w, "KICK follows the template behind a workloadRef, which Reloader does not read. To opt out, set "+
 			r.Auto+" to false on the Rollout.")
 	}
 }
 
-const deletions = "KICK does not restart when a source is deleted, as Wave and --reload-on-delete do. Run kubectl kick restart then."
+const (
+	deletions = "KICK does not restart when a source is deleted. Run kubectl kick restart after a deletion."
+	downtime  = "downtime at each restart, because Argo Rollouts evicts all their Pods before it starts new ones. " +
+		"To avoid it, run at least two replicas, and keep maxUnavailable below the number of replicas."
+	skippedSteps = "Reloader sends a change through the canary steps or the blue-green preview. KICK sets restartAt, which skips them. " +
+		"To keep them, give the source a new name for each change."
+	acceptedDowntime = "restart.downtime: Accept lets KICK evict all Pods of a Rollout at once, also of one that you add or scale " +
+		"down to one replica later. By default Reloader starts new Pods first. Without this setting, such Rollouts wait and stay stale."
+)
 
 // reaches reports whether a printed policy can restart a workload, and says why not.
 func (m *Migration) reaches(w Workload) bool {
@@ -151,12 +161,12 @@ func (m *Migration) compareWave(w Workload) {
 
 // always are the differences that concern every workload.
 var always = []string{
-	"KICK restarts later. It waits for 5s without a change (restart.quietPeriod) and 30s between two restarts (minInterval), for " +
-		"running rollouts, for Helm (helm: Ignore) and for PodDisruptionBudgets (disruptionBudgets: Ignore). At most 50 workloads " +
-		"restart at once (chart value maxConcurrentRestarts).",
-	"KICK restarts by the annotation kubectl.kubernetes.io/restartedAt, whatever the --reload-strategy. Let your GitOps tool " +
-		"ignore that. Removing STAKATER_* or another tool's mark from a Pod template restarts it once.",
-	"While both tools run, a change restarts twice if the other is slower than the quiet period. Raise it meanwhile.",
+	"KICK restarts later. By default it waits for 5s without a change, 30s between two restarts, running rollouts, Helm and " +
+		"PodDisruptionBudgets (see kubectl explain kickpolicy.spec.restart), and restarts at most 50 workloads at once " +
+		"(chart value maxConcurrentRestarts).",
+	"KICK sets the annotation kubectl.kubernetes.io/restartedAt, whatever the --reload-strategy: let your GitOps tool " +
+		"ignore it. Removing the old tool's variables or annotations from a Pod template restarts the Pods once.",
+	"While both tools run, a change may restart a workload twice. Set restart.quietPeriod: 30s for that time.",
 }
 
 // notification is printed as a comment, because it needs a namespace and a Secret.

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 
@@ -73,7 +74,8 @@ func (m *Migration) specOf(r *Reloader) v1alpha1.KickPolicySpec {
 }
 
 func (m *Migration) enable(integration string) {
-	command := "helm upgrade RELEASE CHART --reuse-values --set " + integration + ".enabled=true   # KICK's chart"
+	command := "helm upgrade " + cmp.Or(m.Release, "kick") + " kick-*.tgz --namespace " + cmp.Or(m.Reserved, "kick-system") +
+		" --reset-then-reuse-values --set " + integration + ".enabled=true"
 	if !slices.Contains(m.before, command) {
 		m.before = append(m.before, command)
 	}

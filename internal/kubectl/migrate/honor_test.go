@@ -51,7 +51,7 @@ func TestTheOutputOfAMigrationThatHonours(t *testing.T) {
 }
 
 func rollout(replicas int64, staged bool) func(*migrate.Workload) {
-	return func(w *migrate.Workload) { w.Kind, w.Replicas, w.Staged = "Rollout", replicas, staged }
+	return func(w *migrate.Workload) { w.Kind, w.Downtime, w.Staged = "Rollout", replicas == 1, staged }
 }
 
 func TestEachDifferenceNamesOnlyTheWorkloadsThatItConcerns(t *testing.T) {
@@ -71,6 +71,10 @@ func TestEachDifferenceNamesOnlyTheWorkloadsThatItConcerns(t *testing.T) {
 		"steps":                      {one, "--is-Argo-Rollouts=true", web(on, rollout(2, true)), "rollout/web: Reloader sends a change through", true},
 		"steps that Reloader skips":  {one, "--is-Argo-Rollouts=true", web(set{auto: "true", strategy: "restart"}, rollout(2, true)), "canary steps", false},
 		"Rollouts by the flag alone": {one, "--is-Argo-Rollouts=true", web(nil), "DaemonSet, Rollout]", true},
+		"future Rollouts":            {one, "--is-Argo-Rollouts=true", web(nil), "restart.downtime: Accept lets KICK evict", true},
+		"no Rollouts":                {one, "", web(on), "downtime", false},
+		"a switch that 1 ignores":    {one, "--is-Argo-Rollouts=True", web(on, rollout(1, false)), "downtime", false},
+		"the upgrade":                {one, "--is-Argo-Rollouts=true", web(nil), "kick kick-*.tgz --namespace kick-system --reset-then-reuse-values", true},
 		"deletions":                  {one, "--reload-on-delete=true", web(on), "web: KICK does not restart when a source is deleted", true},
 		"deletions under Wave":       {one, "", web(set{wave: "true"}), "web: KICK does not restart when a source is deleted", true},
 		"no deletions":               {one, "", web(on), "is deleted", false},
@@ -79,7 +83,8 @@ func TestEachDifferenceNamesOnlyTheWorkloadsThatItConcerns(t *testing.T) {
 		"the keys of Wave":           {one, "", web(set{wave: "true"}), "granularity: Key, honor: [Wave]", true},
 		"a lenient word, version 1":  {one, "", web(set{auto: "True"}), "version 2", false},
 		"a lenient word, version 2":  {two, "", web(set{auto: "True"}), "web: KICK reads annotations as Reloader 1 does", true},
-		"a plain word, version 2":    {two, "", web(on), "version 2", false},
+		"a plain word, version 2":    {two, "", web(on), "web: KICK reads", false},
+		"version 2 is not verified":  {two, "", web(on), "verified only for version 1", true},
 		"an exclusion apart":         {two, "", web(set{exclude: "db"}, onTemplate(on)), "web: KICK reads annotations as Reloader 1 does", true},
 	} {
 		reloaders := installation{image: tc.image, args: []string{tc.flag}}.find(t)
@@ -114,11 +119,23 @@ func TestFiftyAnnotatedWorkloadsFitOnTwoScreens(t *testing.T) {
 	for i := range 50 {
 		w := mix[i%len(mix)]
 		w.Namespace, w.Name = fmt.Sprintf("team-%02d", i%17), fmt.Sprintf("checkout-api-%02d", i)
+		w.Labels = set{"app": w.Name}
 		c.Workloads = append(c.Workloads, w)
 	}
 	c.Workloads[2].Paused, c.Workloads[2].Annotations = true, set{auto: "true", "deployment.reloader.stakater.com/paused-at": "then"}
-	printed := yamlOf(t, migrate.Honoring(c))
-	golden.Compare(t, "honor-fifty", printed)
+	for name, m := range map[string]*migrate.Migration{"honor-fifty": migrate.Honoring(c), "fifty": migrate.Of(c)} {
+		printed := yamlOf(t, m)
+		golden.Compare(t, name, printed)
+		fitsOnTwoScreens(t, printed)
+	}
+	// The List holds valid policies, which select each covered workload once.
+	if names := selected(t, written(t, c), c.Workloads); len(names) != 25 {
+		t.Errorf("the policies select %v", names)
+	}
+}
+
+func fitsOnTwoScreens(t *testing.T, printed string) {
+	t.Helper()
 	lines := strings.Split(printed, "\n")
 	if len(lines) > 100 || !strings.HasPrefix(printed, "# Run first:\n#   kubectl rollout resume") {
 		t.Errorf("%d lines, or the commands are not at the top", len(lines))
@@ -126,6 +143,32 @@ func TestFiftyAnnotatedWorkloadsFitOnTwoScreens(t *testing.T) {
 	for _, line := range lines {
 		if len(line) > 120 {
 			t.Errorf("too long: %s", line)
+		}
+	}
+}
+
+func TestEveryRolloutWithDowntimeOrStepsIsNamed(t *testing.T) {
+	c := migrate.Cluster{Whole: true}
+	for i := range 8 {
+		c.Workloads = append(c.Workloads, workload("", fmt.Sprint("web-", i), set{auto: "true"}, rollout(1, true)))
+	}
+	printed := says(yamlOf(t, migrate.Honoring(c)))
+	if !strings.Contains(printed, "web-7: downtime") || !strings.Contains(printed, "web-7: Reloader sends") {
+		t.Error(printed)
+	}
+}
+
+func TestTheOutputSaysWhatItLeavesOut(t *testing.T) {
+	printed := says(written(t, migrate.Cluster{
+		Only: "shop", Reserved: "kick-system", Reloaders: []migrate.Reloader{published(t, `{"autoReloadAll": true}`)},
+		Workloads: []migrate.Workload{
+			workload("Deployment", "web", set{"secrets.exclude.reloader.stakater.com/reload": "db"}, reads(secretNamed("db"))),
+			workload("Deployment", "kick", nil, in("kick-system"), labelled("app.kubernetes.io/name", "kick")),
+		},
+	}))
+	for text, want := range map[string]bool{"covers only the namespace shop": true, "no policy selects them": true, "deployment/kick": false} {
+		if strings.Contains(printed, text) != want {
+			t.Errorf("want %q said: %t\n%s", text, want, printed)
 		}
 	}
 }

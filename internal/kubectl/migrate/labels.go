@@ -107,8 +107,7 @@ func (m *Migration) followsTemplate(r *Reloader, w Workload) bool {
 	m.sayIf(slices.ContainsFunc(named, func(s deps.Source) bool { return watched(s) && !slices.Contains(w.Consumes, s) }), w, fewerSources)
 	m.sayIf(both && more, w, "these policies restart them for every source of the Pod template, and Reloader for fewer. Use --honor.")
 	future := !more && coversFutureSources(asks)
-	m.sayIf(!both && !future && asks.Asked(), w,
-		"their annotations name nothing in the Pod template, so no policy selects them. Use --honor.")
+	m.sayIf(!both && !future, w, "their annotations name nothing in the Pod template, so no policy selects them. Use --honor.")
 	return both || future
 }
 

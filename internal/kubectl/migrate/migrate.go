@@ -32,6 +32,8 @@ type Cluster struct {
 	Policies []v1alpha1.Policy
 	// Whole is true if the migration sees all namespaces and may use a ClusterKickPolicy.
 	Whole bool
+	// Only is the namespace that was read, empty for all. Release is the name of KICK's Helm release, empty if it is unknown.
+	Only, Release string
 	// Reserved is KICK's own namespace, in which it manages nothing. Watches is nil if KICK watches all namespaces.
 	Reserved string
 	Watches  func(namespace string) bool
@@ -60,9 +62,8 @@ type Workload struct {
 	// Referenced names the Deployment of a Rollout's workloadRef. That Deployment has the Rollout in runBy.
 	Referenced string
 	runBy      *Workload
-	// Replicas is the size of a Rollout. Staged is true if it has canary steps or a blue-green strategy.
-	Replicas int64
-	Staged   bool
+	// Downtime is true if a restart evicts all Pods of a Rollout at once. Staged is true if it has canary steps or a blue-green strategy.
+	Downtime, Staged bool
 }
 
 // WorkloadOf takes the fields from a workload that was read from the API server.

@@ -1,6 +1,7 @@
 package migrate_test
 
 import (
+	"encoding/json"
 	"maps"
 	"strings"
 	"sync"
@@ -89,6 +90,24 @@ func says(written string) string { return strings.ReplaceAll(written, "\n#   ", 
 
 var schema = sync.OnceValues(func() (*shape.Schema, error) { return shape.Of("KickPolicy") })
 
+// documents returns the printed policies, which may be the items of a List.
+func documents(t *testing.T, printed string) []string {
+	t.Helper()
+	found := strings.Split(printed, "---\n")[1:]
+	if !strings.Contains(printed, "\nkind: List\n") {
+		return found
+	}
+	var list struct{ Items []json.RawMessage }
+	if err := yaml.Unmarshal([]byte(found[0]), &list); err != nil {
+		t.Fatal(err)
+	}
+	found = nil
+	for _, item := range list.Items {
+		found = append(found, string(item))
+	}
+	return found
+}
+
 // selected are the workloads that the printed policies select, labels of printed commands included. Each policy has to be one that
 // KICK admits.
 func selected(t *testing.T, printed string, workloads []migrate.Workload) []string {
@@ -105,7 +124,7 @@ func selected(t *testing.T, printed string, workloads []migrate.Workload) []stri
 			key, value, _ := strings.Cut(strings.Fields(command)[0], "=")
 			after[key] = value
 		}
-		for _, document := range strings.Split(printed, "---\n")[1:] {
+		for _, document := range documents(t, printed) {
 			var object v1alpha1.KickPolicy
 			shaped := map[string]any{}
 			if err := yaml.UnmarshalStrict([]byte(document), &object); err != nil {

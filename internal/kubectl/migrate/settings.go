@@ -177,6 +177,9 @@ func (r *Reloader) readArguments(arguments []string, env map[string]string) map[
 var list = regexp.MustCompile(`(-ignore|-selector|-types|^namespaces)$`)
 
 func (r *Reloader) on(flag string) bool {
+	if r.first && flag != "auto-reload-all" && flag != "enable-csi-integration" {
+		return r.flags[flag] == "true" // Version 1 compares these settings as text, so "True" is off.
+	}
 	on, _ := strconv.ParseBool(r.flags[flag])
 	return on
 }

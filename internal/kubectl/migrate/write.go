@@ -3,6 +3,7 @@ package migrate
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	nodes "go.yaml.in/yaml/v3"
@@ -14,8 +15,8 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
-// mostNames is how many objects a comment names before it counts the others.
-const mostNames = 5
+// mostNames is how many objects a comment names before it counts the others. More than mostDocuments policies become a compact List.
+const mostNames, mostDocuments = 5, 5
 
 // WriteYAML writes the policies as YAML, ready to be applied. Comments above them have the commands to run first, and the differences.
 func (m *Migration) WriteYAML(out io.Writer) error {
@@ -29,8 +30,11 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 	if !m.honors {
 		w.Line("# Recommended: kubectl kick migrate --honor. Its policy follows the annotations, in future workloads too.")
 	}
+	if m.Only != "" {
+		comment(w, "", "This covers only the namespace "+m.Only+". Add -A to check all namespaces before you uninstall Reloader or Wave.")
+	}
 	if len(m.policies) == 0 {
-		w.Line("# No policy is needed: there is no workload that KICK can take over from Reloader or Wave.")
+		w.Line("# No policy to apply: found no workload that KICK can take over from Reloader or Wave.")
 	} else {
 		w.Line("# Apply this output with kubectl apply -f, uninstall the other tool, and run kubectl kick doctor.")
 		w.Line("#\n# Where KICK acts otherwise:")
@@ -38,8 +42,18 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 			comment(w, "- ", difference)
 		}
 	}
+	if slices.ContainsFunc(m.policies, func(p printed) bool { return p.spec.Restart.Downtime == v1alpha1.DowntimeAccept }) {
+		comment(w, "- ", acceptedDowntime)
+	}
+	listed := len(m.policies) > mostDocuments
 	for _, d := range m.differences {
-		comment(w, "- ", words.First(mostNames, d.names, 0)+": "+d.text)
+		names := words.First(mostNames, d.names, 0)
+		if d.text == downtime || d.text == skippedSteps { // Each of these Rollouts needs a decision before the move.
+			names = strings.Join(d.names, ", ")
+		} else if listed {
+			names = words.First(2, d.names, 0)
+		}
+		comment(w, "- ", names+": "+d.text)
 	}
 	if others := m.otherPolicies(); len(others) > 0 && len(m.policies) > 0 {
 		comment(w, "- ", words.First(mostNames, others, 0)+": these policies exist already. Where they select the same workloads, their "+
@@ -48,15 +62,18 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 	if m.alerts {
 		w.Lines(notification)
 	}
+	if listed {
+		w.Lines("---\napiVersion: v1\nkind: List\nitems:")
+	}
 	for _, p := range m.policies {
-		if err := p.write(w); err != nil {
+		if err := p.write(w, listed); err != nil {
 			return fmt.Errorf("encode the policy %s: %w", p.name, err)
 		}
 	}
 	return w.Err()
 }
 
-func (p printed) write(w *text.Writer) error {
+func (p printed) write(w *text.Writer, listed bool) error {
 	kind, spec := "KickPolicy", struct {
 		v1alpha1.KickPolicySpec
 		Namespaces *metav1.LabelSelector `json:"namespaceSelector,omitempty"`
@@ -73,6 +90,12 @@ func (p printed) write(w *text.Writer) error {
 		err = nodes.Unmarshal(encoded, &document)
 	}
 	if err != nil {
+		return err
+	}
+	if listed {
+		document.Content[0].Style = nodes.FlowStyle
+		line, err := nodes.Marshal(&document)
+		wrap(w, "- ", "  ", strings.SplitAfter(strings.TrimSpace(string(line)), ", "))
 		return err
 	}
 	fields := document.Content[0].Content
@@ -109,14 +132,18 @@ func compact(node *nodes.Node) {
 
 // comment writes a text in lines of a readable length.
 func comment(w *text.Writer, first, content string) {
-	const width = 116
-	line := first
-	for word := range strings.FieldsSeq(content) {
-		if len(line)+len(word) > width {
-			w.Line("# %s", strings.TrimRight(line, " "))
-			line = strings.Repeat(" ", len(first))
+	wrap(w, "# "+first, "# "+strings.Repeat(" ", len(first)), strings.SplitAfter(strings.Join(strings.Fields(content), " "), " "))
+}
+
+// wrap fills lines with parts that end in a blank. The first line begins with line, and the others with indent.
+func wrap(w *text.Writer, line, indent string, parts []string) {
+	const width = 120
+	for _, part := range parts {
+		if len(line)+len(strings.TrimSpace(part)) > width {
+			w.Line("%s", strings.TrimRight(line, " "))
+			line = indent
 		}
-		line += word + " "
+		line += part
 	}
-	w.Line("# %s", strings.TrimRight(line, " "))
+	w.Line("%s", line)
 }
