@@ -35,14 +35,15 @@ func Renamed(renames map[string]v1alpha1.AnnotationName, path *field.Path) (name
 	for _, old := range slices.Sorted(maps.Keys(renames)) {
 		switch name := string(renames[old]); {
 		case fields[old] == nil && fields[name] != nil:
-			faults = append(faults, field.Invalid(path, old, "is no annotation of Reloader; write the usual name first, as in "+name+": NEW-NAME"))
+			detail := "is not a Reloader annotation; write the usual name first, as in " + name + ": NEW-NAME"
+			faults = append(faults, field.Invalid(path, old, detail))
 		case fields[old] == nil:
 			closest := slices.MinFunc(slices.Sorted(maps.Keys(fields)), func(a, b string) int {
 				return cmp.Compare(distance(old, a), distance(old, b))
 			})
 			faults = append(faults, field.Invalid(path, old, "is no annotation of Reloader; did you mean "+closest+"?"))
 		case len(validation.IsQualifiedName(strings.ToLower(name))) > 0:
-			faults = append(faults, field.Invalid(path.Key(old), name, "is no valid name of an annotation; write one such as example.com/auto"))
+			faults = append(faults, field.Invalid(path.Key(old), name, "is not an annotation name; write one such as example.com/auto"))
 		default:
 			*fields[old] = name
 		}
