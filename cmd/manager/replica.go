@@ -97,7 +97,7 @@ func (r *replica) discover(ctx context.Context) error {
 func (r *replica) assemble() error {
 	settings := managerOptions(r.options, r.sources)
 	settings.MapperProvider = func(*rest.Config, *http.Client) (meta.RESTMapper, error) { return r.kinds, nil }
-	settings.Cache.NewInformer = r.workloads.Serving(settings.Cache.NewInformer)
+	settings.Cache.NewInformer = paging(r.workloads.Serving(settings.Cache.NewInformer))
 	err := r.serveSelfSigned(&settings)
 	if err != nil {
 		return fmt.Errorf("set up the certificate: %w", err)
