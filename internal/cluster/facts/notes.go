@@ -21,7 +21,7 @@ type Notes struct {
 	generation int64
 	revision   *rollout.Revision
 	kept       *keptPods
-	// checked are the changes that the Pods were found to have.
+	// checked are the changes that the Pods were found to have, except those that a new leader takes for checked anyway.
 	checked freshness.Changes
 	unread  map[source.Key]unread
 }

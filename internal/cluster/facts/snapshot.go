@@ -90,7 +90,7 @@ func (g *Gathering) Remember(step request.Step) {
 		g.Notes.kept = &keptPods{pods: g.Facts.Pods, listedAt: g.listedAt, version: g.Workload.Version(), changes: g.Facts.Changes}
 	}
 	if len(step.Checked) > 0 {
-		g.Notes.checked = step.Checked
+		g.Notes.checked = step.Checked.Without(freshness.Coverage{Through: g.Facts.Checked.Through})
 	}
 }
 

@@ -2,6 +2,7 @@ package facts
 
 import (
 	"cmp"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/request"
 	"github.com/kick-dev/kick/internal/core/rollout"
 )
 
@@ -49,6 +53,20 @@ func TestARevisionThatIsMadeLateIsLookedForUntilItIsThere(t *testing.T) {
 			t.Errorf("with the ReplicaSet of %s: revision %q, want %q", step.made, got, step.want)
 		}
 		notes = g.Notes
+	}
+}
+
+func TestOnlyCheckedChangesAfterTheCreationOfAnOlderWorkloadAreRemembered(t *testing.T) {
+	created := time.Date(2026, 8, 6, 12, 0, 0, 0, time.UTC)
+	earlier, later := deps.Source{Name: "earlier"}, deps.Source{Name: "later"}
+	checked := freshness.Changes{earlier: created, later: created.Add(time.Microsecond)}
+	for through, want := range map[time.Time]freshness.Changes{created: {later: checked[later]}, {}: checked} {
+		g := &Gathering{}
+		g.Facts.Checked.Through = through
+		g.Remember(request.Step{Checked: checked})
+		if !maps.Equal(g.Notes.checked, want) {
+			t.Errorf("with all changes checked until %s: remembered %v, want %v", through, g.Notes.checked, want)
+		}
 	}
 }
 
