@@ -63,8 +63,7 @@ func TestTheCacheIsSlim(t *testing.T) {
 				t.Errorf("%T keeps managedFields", watched)
 			}
 		}
-		_, isRequest := watched.(*v1alpha1.KickRequest) // Interning saves too little on requests.
-		if !isRequest && unsafe.StringData(slim[0].GetNamespace()) != unsafe.StringData(slim[1].GetNamespace()) {
+		if unsafe.StringData(slim[0].GetNamespace()) != unsafe.StringData(slim[1].GetNamespace()) {
 			t.Errorf("%T: objects do not share the namespace string", watched)
 		}
 	}

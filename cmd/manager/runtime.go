@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
@@ -58,7 +59,7 @@ func newScheme() *runtime.Scheme {
 func cacheOptions(o options, sources *source.Cache) cache.Options {
 	shared := true // KICK never modifies an object from the cache.
 	byObject := map[client.Object]cache.ByObject{
-		&v1alpha1.KickRequest{}: {Transform: cache.TransformStripManagedFields(), UnsafeDisableDeepCopy: &shared},
+		&v1alpha1.KickRequest{}: {Transform: restarts.SlimRequest, UnsafeDisableDeepCopy: &shared},
 	}
 	for _, object := range workload.Objects() {
 		byObject[object] = cache.ByObject{Transform: workload.Slim, UnsafeDisableDeepCopy: &shared}

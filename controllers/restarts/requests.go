@@ -16,6 +16,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/intern"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/request"
 )
@@ -40,7 +41,7 @@ func (c *Controller) Ensure(ctx context.Context, target *workload.Workload) (err
 	if err := c.Client.Create(ctx, created); err != nil {
 		return fmt.Errorf("create the request of workload %s: %w", target.Key, err)
 	}
-	c.wrote(created)
+	c.wrote(ctx, created)
 	return nil
 }
 
@@ -61,6 +62,19 @@ func newRequest(target *workload.Workload) *v1alpha1.KickRequest {
 		},
 		Spec: v1alpha1.KickRequestSpec{TargetRef: target.TargetRef()},
 	}
+}
+
+// SlimRequest is a cache transform that shares what requests have in common. It drops only managedFields, which an update without
+// them leaves alone.
+func SlimRequest(object any) (any, error) {
+	r := object.(*v1alpha1.KickRequest).DeepCopy() // The decoder leaves spare capacity in each list.
+	r.ManagedFields, r.Labels = nil, intern.Map(r.Labels)
+	intern.Each(&r.APIVersion, &r.Kind, &r.Namespace, &r.Spec.TargetRef.APIVersion, (*string)(&r.Status.Phase))
+	for i := range r.Status.Conditions {
+		condition := &r.Status.Conditions[i]
+		intern.Each(&condition.Type, (*string)(&condition.Status), &condition.Reason, &condition.Message)
+	}
+	return r, nil
 }
 
 func nameOf(key workload.Key) types.NamespacedName {
@@ -95,12 +109,13 @@ func (c *Controller) latest(ctx context.Context, key workload.Key) (*v1alpha1.Ki
 }
 
 // wrote remembers a request until the cache shows it. No decision then rests on a status that KICK itself has replaced.
-func (c *Controller) wrote(object *v1alpha1.KickRequest) {
+func (c *Controller) wrote(ctx context.Context, object *v1alpha1.KickRequest) {
 	c.memory.update(keyOf(object), func(r *remembered) {
 		if r.written == nil || !newer(r.written, object) {
 			r.written = object
 		}
 	})
+	_, _ = c.latest(ctx, keyOf(object)) // This drops the copy if the watch was quicker. No later event would.
 }
 
 // sawRequest drops KICK's last write once the cache has caught up or the request is deleted.
@@ -142,7 +157,7 @@ func (c *Controller) saveStatus(
 		c.distrust(old)
 		return nil, fmt.Errorf("store the status of request %s: %w", client.ObjectKeyFromObject(old), err)
 	}
-	c.wrote(changed)
+	c.wrote(ctx, changed)
 	return changed, nil
 }
 

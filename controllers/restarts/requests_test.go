@@ -18,7 +18,17 @@ import (
 
 func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 	at := func(version string) *v1alpha1.KickRequest {
-		return &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", ResourceVersion: version}}
+		return &v1alpha1.KickRequest{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", ResourceVersion: version},
+			Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}},
+		}
+	}
+	scheme := runtime.NewScheme()
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	showing := func(version string) *Controller {
+		return &Controller{Config: Config{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(at(version)).Build()}}
 	}
 	for name, tc := range map[string]struct {
 		shown string
@@ -29,11 +39,16 @@ func TestAWrittenRequestIsRememberedUntilTheCacheShowsIt(t *testing.T) {
 		"a later version":       {"8", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := &Controller{}
-			c.wrote(at("7"))
-			c.sawRequest(at(tc.shown), false)
-			if got := c.memory.recall(keyOf(at("7"))).written != nil; got != tc.want {
-				t.Errorf("remembered: %t, want %t", got, tc.want)
+			answerFirst := showing("6")
+			answerFirst.wrote(t.Context(), at("7"))
+			answerFirst.sawRequest(at(tc.shown), false)
+			watchFirst := showing(tc.shown)
+			watchFirst.sawRequest(at(tc.shown), false)
+			watchFirst.wrote(t.Context(), at("7"))
+			for first, c := range map[string]*Controller{"answer": answerFirst, "watch": watchFirst} {
+				if got := c.memory.recall(keyOf(at("7"))).written != nil; got != tc.want {
+					t.Errorf("the %s comes first: remembered: %t, want %t", first, got, tc.want)
+				}
 			}
 		})
 	}

@@ -59,7 +59,7 @@ func (c *Controller) recordWish(ctx context.Context, target *workload.Workload, 
 		c.distrust(changed)
 		return fmt.Errorf("record the redirected restart of workload %s: %w", target.Key, err)
 	}
-	c.wrote(changed)
+	c.wrote(ctx, changed)
 	return nil
 }
 

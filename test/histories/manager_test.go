@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers"
 	"github.com/kick-dev/kick/controllers/restarts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
@@ -177,6 +178,8 @@ func slim(object client.Object) client.Object {
 		metadata := meta.AsPartialObjectMetadata(object)
 		metadata.APIVersion, metadata.Kind = "v1", kindOf(object)
 		return metadata
+	case *v1alpha1.KickRequest:
+		return must(restarts.SlimRequest(object)).(client.Object)
 	default:
 		return must(workloads.Slim(object.DeepCopyObject())).(client.Object)
 	}

@@ -54,6 +54,13 @@ func String(text string) string {
 	return texts.Share(text, func(key string) string { return key })
 }
 
+// Each replaces each text by its shared copy.
+func Each(texts ...*string) {
+	for _, text := range texts {
+		*text = String(*text)
+	}
+}
+
 // Map returns a shared copy of a map, such as labels.
 func Map(set map[string]string) map[string]string {
 	if len(set) == 0 {
