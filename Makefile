@@ -136,7 +136,7 @@ chart: bin/helm ## Generate the chart's CRDs, RBAC and webhooks from config/, an
 	    --set-json 'userRoles.clusterPolicyReaders=[]'; \
 	} > config/manager/kick.yaml
 	{ echo '# Alert rules for Prometheus, generated from the chart by "make chart"; DO NOT EDIT.'; \
-	  bin/helm template kick charts/kick --kube-version 1.30.0 --set metrics.prometheusRule.enabled=true \
+	  bin/helm template kick charts/kick --namespace kick-system --kube-version 1.30.0 --set metrics.prometheusRule.enabled=true \
 	    --show-only templates/monitoring.yaml | sed -e '1,/^spec:/d' -e '/^$$/d' -e 's/^  //'; \
 	} > charts/kick/files/alerts.yaml
 

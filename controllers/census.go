@@ -11,7 +11,6 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
-	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/report"
 )
 
@@ -19,7 +18,7 @@ import (
 const censusPatience = 5 * time.Second
 
 // census counts requests and policies in the cache.
-func census(scopes *facts.Scopes, store *ledger.Store, now time.Time) (report.Census, error) {
+func (c *Controllers) census(scopes *facts.Scopes, now time.Time) (report.Census, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), censusPatience)
 	defer cancel()
 	var requests v1alpha1.KickRequestList
@@ -31,7 +30,8 @@ func census(scopes *facts.Scopes, store *ledger.Store, now time.Time) (report.Ce
 		return report.Census{}, err
 	}
 	counted := count(requests.Items, policies, now)
-	counted.LedgerRecords = store.Size()
+	counted.LedgerRecords = c.Ledger.Size()
+	counted.ChecksDone, counted.ChecksWaiting = c.progress()
 	return counted, nil
 }
 

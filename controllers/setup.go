@@ -13,6 +13,7 @@ import (
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/kick-dev/kick/controllers/changes"
@@ -156,7 +157,8 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 		c.restarts.WakeWaitingForOwners(ctx)
 		c.policies.WakeGitOpsPolicies(ctx)
 	}
-	return errors.Join(mgr.Add(optionalKinds), mgr.Add(owners), mgr.Add(c.Flusher),
+	progress := manager.RunnableFunc(func(ctx context.Context) error { return c.reportProgress(ctx, time.Tick(progressPeriod)) })
+	return errors.Join(mgr.Add(optionalKinds), mgr.Add(owners), mgr.Add(c.Flusher), mgr.Add(progress),
 		c.Changes.AddTo(mgr), c.Restarts.AddTo(mgr), c.Policies.AddTo(mgr), c.Notifications.AddTo(mgr))
 }
 
@@ -192,12 +194,13 @@ func New(cluster Cluster, options Options) *Controllers {
 		Scopes: scopes, Ledger: store, Flusher: c.Flusher, Restarts: c.restarts, Metrics: counters,
 		Now: options.Clock.AfterAnswers, Local: cluster.Clock, Workers: options.Workers,
 	})
+	c.restarts.HurrySources = observer.Hurry
 	c.policies = &policies.Controller{Client: cluster.Client, Scopes: scopes, Tools: cluster.Owners, Events: recorder, Now: now}
 	notifier := notifications.New(notifications.Config{
 		Client: cluster.Client, Sources: scopes.Sources, Permitted: options.Notifying, Metrics: counters, Events: recorder, Now: now,
 	})
 	c.Changes, c.Restarts, c.Policies, c.Notifications = observer.Loop(), c.restarts.Loop(), c.policies.Loop(), notifier.Loop()
 	store.Written, store.WriteFailed, store.Undecided = counters.LedgerWrites.Inc, counters.LedgerErrors.Inc, observer.Overtaken
-	report.RegisterCensus(cluster.Registry, func() (report.Census, error) { return census(scopes, store, now()) })
+	report.RegisterCensus(cluster.Registry, func() (report.Census, error) { return c.census(scopes, now()) })
 	return c
 }

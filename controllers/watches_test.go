@@ -30,7 +30,14 @@ func updated[T client.Object](object T, change func(T)) happening {
 
 // queued counts the keys that an event puts into the queue of a controller.
 func queued[K comparable](s *shop, loop queue.Loop[K], h happening) int {
-	q, object := queueOf(s, loop), cmp.Or(h.after, h.before)
+	q := queueOf(s, loop)
+	handle(s, loop, h, q)
+	return q.Len()
+}
+
+// handle shows an event to the watches of a controller.
+func handle[K comparable](s *shop, loop queue.Loop[K], h happening, q queue.Queue[K]) {
+	object := cmp.Or(h.after, h.before)
 	for _, watch := range loop.Watches {
 		metadata, isSource := watch.Object.(*metav1.PartialObjectMetadata)
 		switch {
@@ -43,7 +50,6 @@ func queued[K comparable](s *shop, loop queue.Loop[K], h happening) int {
 			watch.Handler.Update(s.t.Context(), event.UpdateEvent{ObjectOld: h.before, ObjectNew: h.after}, q)
 		}
 	}
-	return q.Len()
 }
 
 func TestEachEventQueuesTheKeysThatItConcerns(t *testing.T) {

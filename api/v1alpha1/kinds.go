@@ -44,6 +44,9 @@ const RestartedAtAnnotation = "kubectl.kubernetes.io/restartedAt"
 // CanaryLabel on a workload, with the value "true", makes it the first to restart under a policy with canaries.
 const CanaryLabel = "kick.dev/canary"
 
+// ProgressLease is the Lease in KICK's namespace whose ProgressAnnotation says how many background checks are done, as "10 of 40".
+const ProgressLease, ProgressAnnotation = "kick-progress", "kick.dev/progress"
+
 // FieldManager is the name under which KICK writes to workloads. It must not begin with "kubectl", because Flux
 // removes fields of such managers when it applies.
 const FieldManager = "kick"

@@ -260,7 +260,7 @@ resources:
     cpu: 50m
     memory: 64Mi
   limits:
-    memory: 256Mi
+    memory: 512Mi
 
 # Further flags of the manager, such as --zap-encoder=console. They come last and win.
 extraArgs: []

@@ -672,7 +672,7 @@ spec:
             fieldRef:
               fieldPath: spec.serviceAccountName
         - name: GOMEMLIMIT
-          value: "241591910"
+          value: "483183820"
         ports:
         - name: webhook
           containerPort: 9443
@@ -703,7 +703,7 @@ spec:
           timeoutSeconds: 5
         resources:
           limits:
-            memory: 256Mi
+            memory: 512Mi
           requests:
             cpu: 50m
             memory: 64Mi

@@ -8,6 +8,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/observation"
@@ -53,7 +54,7 @@ func (c *Controller) takeBaselines(ctx context.Context, key source.Key) (err err
 		return err
 	}
 	ctrl.LoggerFrom(ctx).Info("observed sources for the first time", "sources", len(records))
-	c.Wake(others...) // Each is delivered in its own turn.
+	c.WakeWith(queue.Background, 0, others...) // Each is delivered in its own turn.
 	return nil
 }
 

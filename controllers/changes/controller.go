@@ -33,6 +33,9 @@ import (
 // fanOut is how many requests one change creates at the same time.
 const fanOut = 16
 
+// recent is how long after a write somebody probably still waits for its restarts.
+const recent = 2 * time.Minute
+
 // Config is what the controller works with.
 type Config struct {
 	Scopes   *facts.Scopes
@@ -66,7 +69,7 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 	if err := c.Ledger.Load(ctx); err != nil {
 		return ctrl.Result{}, err
 	}
-	c.started.Do(c.wakeRecorded) // Sources may have been deleted while no replica led.
+	c.started.Do(func() { c.wakeRecorded(ctx) })
 	metadata, err := c.Scopes.Sources.Metadata(ctx, key)
 	switch {
 	case err != nil:
@@ -92,7 +95,33 @@ func (c *Controller) reconcile(ctx context.Context, key source.Key) (ctrl.Result
 	return ctrl.Result{}, c.deliver(ctx, key, metadata, record, consumers)
 }
 
-func (c *Controller) wakeRecorded() { c.Wake(c.Scopes.Inside(c.Ledger.Keys())...) }
+// wakeRecorded queues every source on record, since it may have been deleted while no replica led. Sources that were written meanwhile
+// go first, and so do the changes that the last leader may have left unfinished.
+func (c *Controller) wakeRecorded(ctx context.Context) {
+	for _, key := range c.Scopes.Inside(c.Ledger.Keys()) {
+		record, priority := c.Ledger.Get(key), queue.Background
+		metadata, _ := c.Scopes.Sources.Metadata(ctx, key) // The reconcile of the source reports an error.
+		switch {
+		case record == nil, metadata == nil:
+		case record.ResourceVersion != metadata.ResourceVersion:
+			priority = queue.Normal
+		case record.Pending:
+			priority = c.priorityOf(record)
+		case c.priorityOf(record) == queue.Normal && c.Now().Sub(record.ChangedAt) < recent:
+			c.Restarts.WakeConsumers(ctx, key)
+		}
+		c.WakeWith(priority, 0, key)
+	}
+}
+
+// priorityOf tells a change from the first read of old content. A source may also be rotated just before its first read.
+func (c *Controller) priorityOf(record *observation.Record) int {
+	old := record.ChangedAt.Before(c.Restarts.Gatherer.Since.Truncate(time.Second)) || c.Now().Sub(record.ChangedAt) > recent
+	if old && record.ChangedAt.Equal(record.FirstSight) {
+		return queue.Background
+	}
+	return queue.Normal
+}
 
 // keySecret is the Secret that holds the key of the fingerprints.
 func (c *Controller) keySecret() source.Key {
@@ -113,7 +142,7 @@ func (c *Controller) keepKey(ctx context.Context, metadata *metav1.PartialObject
 		ctrl.LoggerFrom(ctx).Info("the Secret of the fingerprint key was deleted and is restored")
 	case fate == ledger.KeyReplaced:
 		ctrl.LoggerFrom(ctx).Info("the fingerprint key was replaced; every source is taken anew, without restarts")
-		c.wakeRecorded()
+		c.wakeRecorded(ctx)
 	}
 	return nil
 }
@@ -243,7 +272,7 @@ func (c *Controller) deliver(
 		target := consumers[i].Workload
 		reference := target.Reference(key.Source)
 		if changedAt, _ := facts.ChangeFor(consumers[i].Scope, reference, metadata, record); changedAt.Equal(record.ChangedAt) {
-			errs[i] = c.Restarts.Ensure(ctx, target)
+			errs[i] = c.Restarts.Ensure(ctx, target, c.priorityOf(record))
 		} else {
 			c.Restarts.Wake(target.Key) // It reads other keys. An earlier change of those may still be undelivered.
 		}

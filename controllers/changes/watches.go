@@ -21,7 +21,7 @@ type rule = queue.Rule[source.Key]
 func (c *Controller) Loop() queue.Loop[source.Key] {
 	watches := slices.Concat(
 		rule{Keys: c.consumedBy, Matters: workload.Redescribed}.On(workload.Objects()...),
-		rule{Keys: c.consumedInReachOf, Matters: queue.Respecified}.On(c.Scopes.PolicyObjects()...),
+		queue.ForPolicies(c.consumedInReachOf).On(c.Scopes.PolicyObjects()...),
 	)
 	for _, kind := range source.Kinds() {
 		watches = append(watches, c.watchSources(kind))

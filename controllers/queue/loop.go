@@ -12,6 +12,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	ctrlsource "sigs.k8s.io/controller-runtime/pkg/source"
 )
@@ -40,6 +41,9 @@ func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 	b := builder.TypedControllerManagedBy[K](mgr).Named(l.Name).WithOptions(controller.TypedOptions[K]{
 		MaxConcurrentReconciles: l.Workers,
 		RateLimiter:             Retries[K](),
+		NewQueue: func(name string, retries workqueue.TypedRateLimiter[K]) Queue[K] {
+			return &Prioritized[K]{PriorityQueue: priorityqueue.New(name, func(o *priorityqueue.Opts[K]) { o.RateLimiter = retries })}
+		},
 		LogConstructor: func(key *K) logr.Logger {
 			if key == nil {
 				return log
@@ -63,22 +67,20 @@ func (l Loop[K]) AddTo(mgr ctrl.Manager) error {
 }
 
 // Waker queues keys without an event of a watch.
-type Waker[K comparable] struct{ queue atomic.Pointer[Queue[K]] }
+type Waker[K comparable] struct{ queue atomic.Value }
 
 // Start connects the waker to the queue of its controller.
 func (w *Waker[K]) Start(_ context.Context, queue Queue[K]) error {
-	w.queue.Store(&queue)
+	w.queue.Store(queue)
 	return nil
 }
 
 // Wake queues the keys. It does nothing before Start, since a controller begins by looking at every key.
-func (w *Waker[K]) Wake(keys ...K) { w.WakeAfter(0, keys...) }
+func (w *Waker[K]) Wake(keys ...K) { w.WakeWith(Normal, 0, keys...) }
 
-// WakeAfter is Wake after a delay.
-func (w *Waker[K]) WakeAfter(delay time.Duration, keys ...K) {
-	if queue := w.queue.Load(); queue != nil {
-		for _, key := range keys {
-			(*queue).AddAfter(key, delay)
-		}
+// WakeWith is Wake with a priority and a delay.
+func (w *Waker[K]) WakeWith(priority int, delay time.Duration, keys ...K) {
+	if queue, started := w.queue.Load().(Queue[K]); started {
+		add(queue, priorityqueue.AddOpts{Priority: &priority, After: delay}, keys)
 	}
 }

@@ -28,6 +28,8 @@ type Rule[K comparable] struct {
 	// SkipInitial ignores the objects of the first list, for keys that another watch queues at the start. A cluster is full of such
 	// objects, and a queue keeps the size that it once had.
 	SkipInitial bool
+	// Creations, if set, gives the keys of a new object their priority. By default the first list goes to the background.
+	Creations func(object client.Object, initial bool) int
 	// Updates, if set, gives the keys of an update their priority and delay.
 	Updates func(before, after client.Object) priorityqueue.AddOpts
 	// Seen, if set, is shown the object of every event before any key is queued.
@@ -51,8 +53,14 @@ func (r Rule[K]) Handler() handler.TypedFuncs[client.Object, K] {
 	return handler.TypedFuncs[client.Object, K]{
 		CreateFunc: func(ctx context.Context, e event.TypedCreateEvent[client.Object], q Queue[K]) {
 			r.Seen(e.Object, false)
+			priority := Normal
+			if r.Creations != nil {
+				priority = r.Creations(e.Object, e.IsInInitialList)
+			} else if e.IsInInitialList {
+				priority = Background
+			}
 			if !r.SkipInitial || !e.IsInInitialList {
-				r.add(ctx, e.Object, q, priorityqueue.AddOpts{})
+				r.add(ctx, e.Object, q, priorityqueue.AddOpts{Priority: &priority})
 			}
 		},
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q Queue[K]) {
@@ -79,12 +87,24 @@ func (r Rule[K]) add(ctx context.Context, object client.Object, q Queue[K], opti
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "find the keys that an object concerns", "object", client.ObjectKeyFromObject(object).String())
 	}
+	add(q, options, keys)
+}
+
+func add[K comparable](q Queue[K], options priorityqueue.AddOpts, keys []K) {
 	if prioritized, ok := q.(priorityqueue.PriorityQueue[K]); ok {
 		prioritized.AddWithOpts(options, keys...)
 		return
 	}
 	for _, key := range keys {
 		q.AddAfter(key, options.After)
+	}
+}
+
+// ForPolicies is the rule for policies and namespaces. One of them may concern thousands of keys, which must not delay a change.
+func ForPolicies[K comparable](keys func(context.Context, client.Object) ([]K, error)) Rule[K] {
+	return Rule[K]{
+		Keys: keys, Matters: Respecified, Creations: func(client.Object, bool) int { return Background },
+		Updates: func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{Priority: new(Low)} },
 	}
 }
 

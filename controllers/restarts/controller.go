@@ -16,13 +16,13 @@ import (
 	"k8s.io/utils/keymutex"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/handler"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/servertime"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/csi"
@@ -49,6 +49,8 @@ type Config struct {
 	Clock      *servertime.Clock
 	Settings   request.Settings
 	Departures Departures
+	// HurrySources moves sources out of the background of their queue.
+	HurrySources func(...source.Key)
 	// MaxConcurrent is how many workloads of the cluster may restart at the same time, zero for any number.
 	MaxConcurrent int
 	Workers       int
@@ -105,7 +107,7 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 		return ctrl.Result{}, err
 	}
 	awaited := c.followers.leave(key)
-	defer func() { c.WakeAfter(followPause, c.followers.after(key, awaited)...) }()
+	defer func() { c.WakeWith(queue.Normal, followPause, c.followers.after(key, awaited)...) }()
 	target, err := c.workloads.Cached(ctx, key)
 	if err != nil {
 		return ctrl.Result{}, err
@@ -152,7 +154,7 @@ func (p *pass) requestIfStale(ctx context.Context) error {
 	}
 	found := assess.Of(nil, &g.Facts, p.Settings.TTL, p.Clock.Now())
 	if !found.Stage.Ended() || rotatedMidway(&g.Facts) {
-		return p.Ensure(ctx, g.Workload)
+		return p.Ensure(ctx, g.Workload, queue.Normal)
 	}
 	g.Remember(request.Step{Checked: found.Checked})
 	return nil
@@ -186,6 +188,7 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 	}
 	// The slot is passed on only after the end of the restart is stored. The requests then never show more restarts than permitted.
 	p.slots.settle(key, step.Claim, &step.Status)
+	p.hurryAwaited(step)
 	if len(step.Awaited) > 0 {
 		p.followers.follow(key, step.Awaited)
 		step.RecheckAt = instant.Earliest(step.RecheckAt, p.gathering.ExpectsUntil)
@@ -202,6 +205,18 @@ func (p *pass) advance(ctx context.Context, present *v1alpha1.KickRequest) (ctrl
 		return followRollout(again), nil
 	default:
 		return ctrl.Result{RequeueAfter: again}, nil
+	}
+}
+
+// hurryAwaited moves the work that a restart waits for out of the background: its canaries, and the first reads of its other sources.
+func (p *pass) hurryAwaited(step request.Step) {
+	for _, peer := range step.Awaited {
+		p.Hurry(workload.Key{Namespace: peer.Namespace, Kind: peer.Kind, Name: peer.Name})
+	}
+	if gathered := &p.gathering.Facts; len(gathered.Unobserved) > 0 && !step.Status.Phase.Terminal() {
+		for _, reference := range gathered.References {
+			p.HurrySources(source.Key{Namespace: gathered.Namespace, Source: reference.Source})
+		}
 	}
 }
 
@@ -293,7 +308,7 @@ func (p *pass) stamp(ctx context.Context, saved *v1alpha1.KickRequest, step requ
 // followRollout looks at a running restart again, behind all restarts that are due. The queue keeps the higher of two priorities,
 // so a timer of normal priority would promote the updates of the rollout too.
 func followRollout(after time.Duration) ctrl.Result {
-	return ctrl.Result{RequeueAfter: after, Priority: new(handler.LowPriority)}
+	return ctrl.Result{RequeueAfter: after, Priority: new(queue.Low)}
 }
 
 // refused reports whether an immediate retry of a stamp would fail too: a right is missing, or admission denies it.

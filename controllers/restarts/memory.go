@@ -29,6 +29,8 @@ type remembered struct {
 	notes   notes
 	// warned is the checksum of the last warning about annotations, zero for none.
 	warned uint32
+	// createdWith is the priority of the work for which KICK last created the request.
+	createdWith int16
 }
 
 // notes are handed from one pass to the next. Nothing but a pass changes them.

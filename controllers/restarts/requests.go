@@ -25,8 +25,8 @@ import (
 const concurrentCreations = 64
 
 // Ensure gives a workload its request. If the request exists, it queues the workload. That needs no write: the ledger holds the change,
-// and every new leader looks at all workloads.
-func (c *Controller) Ensure(ctx context.Context, target *workload.Workload) (err error) {
+// and every new leader looks at all workloads. A new request is queued by its own event, with the same priority.
+func (c *Controller) Ensure(ctx context.Context, target *workload.Workload, priority int) (err error) {
 	c.creating.LockKey(target.Key.String())
 	defer func() { err = errors.Join(err, c.creating.UnlockKey(target.Key.String())) }()
 	present, err := c.requestOf(ctx, target)
@@ -34,9 +34,10 @@ func (c *Controller) Ensure(ctx context.Context, target *workload.Workload) (err
 		return err
 	}
 	if present != nil {
-		c.Wake(target.Key)
+		c.WakeWith(priority, 0, target.Key)
 		return nil
 	}
+	c.memory.update(target.Key, func(r *remembered) { r.createdWith = int16(priority) })
 	created := newRequest(target)
 	if err := c.Client.Create(ctx, created); err != nil {
 		return fmt.Errorf("create the request of workload %s: %w", target.Key, err)

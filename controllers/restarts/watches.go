@@ -10,7 +10,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
-	"sigs.k8s.io/controller-runtime/pkg/handler"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
@@ -21,6 +20,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/gate"
 	"github.com/kick-dev/kick/internal/core/helm"
 	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/wish"
 )
 
 type rule = queue.Rule[workload.Key]
@@ -30,8 +30,8 @@ func (c *Controller) Loop() queue.Loop[workload.Key] {
 	watches := slices.Concat(
 		c.workloadRule().On(workload.Objects()...),
 		rule{Keys: c.awaitingReleaseOf, Matters: appliedByHelm, SkipInitial: true}.On(workload.Objects()...),
-		rule{Keys: targetOf, Matters: requestMatters, Seen: c.sawRequest}.On(&v1alpha1.KickRequest{}),
-		rule{Keys: c.inReachOf, Matters: queue.Respecified}.On(c.Gatherer.Scopes.PolicyObjects()...),
+		rule{Keys: targetOf, Matters: requestMatters, Seen: c.sawRequest, Creations: c.priorityOf}.On(&v1alpha1.KickRequest{}),
+		queue.ForPolicies(c.inReachOf).On(c.Gatherer.Scopes.PolicyObjects()...),
 	)
 	for _, kind := range source.Kinds() {
 		consumers := func(ctx context.Context, object client.Object) ([]workload.Key, error) {
@@ -61,13 +61,35 @@ const stepBatch = 10 * time.Second
 // workloadRule queues a workload when it changes. Most updates concern a rollout, which can wait for the restarts that are due.
 func (c *Controller) workloadRule() rule {
 	pace := func(before, after client.Object) priorityqueue.AddOpts {
-		options := priorityqueue.AddOpts{Priority: new(handler.LowPriority)}
+		options := priorityqueue.AddOpts{Priority: new(queue.Low)}
 		if c.isStep(before, after) {
 			options.After = stepBatch
 		}
 		return options
 	}
-	return rule{Keys: c.itself, Matters: queue.Written, Seen: c.sawWorkload, Updates: pace}
+	priority := func(object client.Object, initial bool) int {
+		if initial && object.GetAnnotations()[wish.Annotation] == "" {
+			return queue.Background
+		}
+		return queue.Normal
+	}
+	return rule{Keys: c.itself, Matters: queue.Written, Seen: c.sawWorkload, Creations: priority, Updates: pace}
+}
+
+// priorityOf ranks a request that the watch shows for the first time. Thousands may be waiting for a window when the leader changes.
+func (c *Controller) priorityOf(object client.Object, initial bool) int {
+	seen := object.(*v1alpha1.KickRequest)
+	justAsked := seen.Spec.Manual != nil && seen.Status.ObservedGeneration < seen.Generation
+	switch phase := seen.Status.Phase; {
+	case justAsked, stored.Restarting(&seen.Status), stored.StageOf(&seen.Status) == stored.Collecting:
+		return queue.Normal
+	case !initial:
+		return int(c.memory.recall(keyOf(seen)).createdWith)
+	case phase == "", phase.Terminal():
+		return queue.Background
+	default:
+		return queue.Low
+	}
 }
 
 // isStep reports whether an update only takes a rollout further without completing it. KICK's own stamp is the first such step.

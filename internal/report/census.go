@@ -23,6 +23,8 @@ type Census struct {
 	Policies map[string]int
 	// LedgerRecords is the number of sources on record, of the leader alone.
 	LedgerRecords int
+	// ChecksDone and ChecksWaiting count the background checks of the leader.
+	ChecksDone, ChecksWaiting int
 }
 
 // Backlog counts the open and failed requests of one namespace. Its fields mean the same as those of Census.
@@ -56,6 +58,8 @@ func RegisterCensus(registry prometheus.Registerer, take func() (Census, error))
 		"Age of the oldest KickRequest that has not ended, 0 for none; the same on every replica.")
 	policies := s.gauge("kick_policies", "KickPolicies by the status of their condition Ready; the same on every replica.", "ready")
 	records := s.gauge("kick_ledger_records", "Secrets and ConfigMaps on record, as the leader knows them; 0 on the other replicas.")
+	checks := s.gauge("kick_background_checks",
+		"Checks of sources and workloads after a start or for a new policy, by state: done, waiting; 0 on a standby replica.", "state")
 	namespaceRequests := s.gauge("kick_namespace_requests",
 		"Open and failed KickRequests by namespace and phase, absent for none; the same on every replica.", workloadNamespace, "phase")
 	namespaceStalled := s.gauge("kick_namespace_requests_stalled",
@@ -90,6 +94,8 @@ func RegisterCensus(registry prometheus.Registerer, take func() (Census, error))
 		metrics <- stalled(float64(census.Stalled))
 		metrics <- oldest(census.OldestWaiting.Seconds())
 		metrics <- records(float64(census.LedgerRecords))
+		metrics <- checks(float64(census.ChecksDone), "done")
+		metrics <- checks(float64(census.ChecksWaiting), "waiting")
 	}
 	registry.MustRegister(s)
 }

@@ -2,6 +2,7 @@ package chart
 
 import (
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"os"
 	"regexp"
@@ -178,6 +179,10 @@ func alerts(t *testing.T, values string) map[string]rulefmt.Rule {
 
 func TestAlertsUseExistingMetrics(t *testing.T) {
 	metrics := exported(t)
+	// Every Go program serves the first two, and kube-state-metrics the others.
+	metrics["process_resident_memory_bytes"], metrics["go_gc_gomemlimit_bytes"] = nil, nil
+	metrics["kube_pod_container_status_restarts_total"] = []string{"pod", "container"}
+	metrics["kube_pod_container_status_last_terminated_reason"] = []string{"pod", "container", "reason"}
 	for name, rule := range alerts(t, monitored) {
 		t.Run(name, func(t *testing.T) { expectExported(t, rule.Expr, metrics) })
 	}
@@ -230,6 +235,20 @@ var alertCases = map[string]struct{ values, bad, good string }{
 		bad:  `kick_ledger_write_errors_total{pod="a"} 0x50 1+1x10`,
 		good: `kick_ledger_write_errors_total{pod="a"} 0+1x20 20x40`,
 	},
+	"KickMemoryNearLimit":                     {bad: memoryUse("kick", 901), good: memoryUse("kick", 900)},
+	"KickMemoryNearLimit, of another program": {bad: memoryUse("kick", 999), good: memoryUse("other", 999)},
+	"KickOutOfMemory": {
+		bad:  lastEnd("kick-7d4b-x", "OOMKilled", "0x50 1x10"),
+		good: lastEnd("kick-7d4b-x", "Error", "0x50 1x10"),
+	},
+	"KickOutOfMemory, long ago": {
+		bad:  lastEnd("kick-7d4b-x", "OOMKilled", "0+1x60"),
+		good: lastEnd("kick-7d4b-x", "OOMKilled", "0x10 1x50"),
+	},
+	"KickOutOfMemory, of another program": {
+		bad:  lastEnd("kick-7d4b-x", "OOMKilled", "0+1x60"),
+		good: lastEnd("other-7d4b-x", "OOMKilled", "0+1x60"),
+	},
 	"KickNewPodsCrash": {
 		bad:  `kick_namespace_restarts_crashing{pod="a"} 0x59 1`,
 		good: `kick_namespace_restarts_crashing{pod="a"} 1x30 0x30`,
@@ -259,6 +278,20 @@ var alertCases = map[string]struct{ values, bad, good string }{
 		bad:  `kick_policies{ready="False",pod="a"} 1x60`,
 		good: `kick_policies{ready="True",pod="a"} 9x60` + "\n" + `kick_policies{ready="Unknown",pod="a"} 1x60`,
 	},
+}
+
+// memoryUse is the series of a program with a GOMEMLIMIT of 1000 bytes. The job of KICK is kick.
+func memoryUse(job string, bytes int) string {
+	return fmt.Sprintf(`kick_build_info{job="kick",instance="a",version="1"} 1x60
+		go_gc_gomemlimit_bytes{job=%[1]q,instance="a"} 1000x60
+		process_resident_memory_bytes{job=%[1]q,instance="a"} %[2]dx60`, job, bytes)
+}
+
+// lastEnd is what kube-state-metrics shows of a container that has restarted.
+func lastEnd(pod, reason, restarts string) string {
+	container := fmt.Sprintf(`namespace="kick-system",pod=%q,container="manager"`, pod)
+	return fmt.Sprintf(`kube_pod_container_status_last_terminated_reason{%[1]s,reason=%[2]q} 1x60
+		kube_pod_container_status_restarts_total{%[1]s} %[3]s`, container, reason, restarts)
 }
 
 func TestAlertsFireWhenTheyShould(t *testing.T) {

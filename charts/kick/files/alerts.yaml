@@ -29,6 +29,23 @@ groups:
       summary: KICK cannot write its ledger.
       description: Restarts wait until KICK can record their changes. The manager's log names the error.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickledgerwriteerrors
+  - alert: KickMemoryNearLimit
+    expr: process_resident_memory_bytes > 0.9 * go_gc_gomemlimit_bytes and on (job, instance) kick_build_info
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: "A replica of KICK uses {{ $value | humanize1024 }}B, which is close to its memory limit."
+      description: Double the chart's resources.limits.memory.
+      runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickmemorynearlimit
+  - alert: KickOutOfMemory
+    expr: kube_pod_container_status_last_terminated_reason{namespace="kick-system", pod=~"kick-.*", container="manager", reason="OOMKilled"} == 1 and on (namespace, pod) increase(kube_pod_container_status_restarts_total{namespace="kick-system", pod=~"kick-.*", container="manager"}[30m]) > 0
+    labels:
+      severity: critical
+    annotations:
+      summary: A replica of KICK was killed because it ran out of memory.
+      description: Double the chart's resources.limits.memory.
+      runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickoutofmemory
   - alert: KickNewPodsCrash
     expr: max by (namespace, workload_namespace) (kick_namespace_restarts_crashing) > 0
     labels:

@@ -41,7 +41,7 @@ func Renamed(renames map[string]v1alpha1.AnnotationName, path *field.Path) (name
 			closest := slices.MinFunc(slices.Sorted(maps.Keys(fields)), func(a, b string) int {
 				return cmp.Compare(distance(old, a), distance(old, b))
 			})
-			faults = append(faults, field.Invalid(path, old, "is no annotation of Reloader; did you mean "+closest+"?"))
+			faults = append(faults, field.Invalid(path, old, "is not a Reloader annotation; did you mean "+closest+"?"))
 		case len(validation.IsQualifiedName(strings.ToLower(name))) > 0:
 			faults = append(faults, field.Invalid(path.Key(old), name, "is not an annotation name; write one such as example.com/auto"))
 		default:

@@ -61,6 +61,8 @@ type fakeCluster struct {
 	// crd is changed before it is returned.
 	crd           func(*unstructured.Unstructured)
 	noCertManager bool
+	// memory is what the Metrics API says of each Pod's container manager, empty if the API is absent.
+	memory string
 }
 
 func authority(t *testing.T, until time.Time) []byte {
@@ -192,6 +194,13 @@ func (h *fakeCluster) get(
 	found, ok := object.(*unstructured.Unstructured)
 	if !ok {
 		return c.Get(ctx, key, object, options...)
+	}
+	if found.GetKind() == "PodMetrics" && h.memory != "" {
+		found.Object["containers"] = []any{
+			map[string]any{"name": "proxy", "usage": map[string]any{"memory": "9Gi"}},
+			map[string]any{"name": "manager", "usage": map[string]any{"memory": h.memory}},
+		}
+		return nil
 	}
 	for _, crd := range shape.CRDs() {
 		if crd.Name == key.Name {

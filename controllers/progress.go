@@ -1,0 +1,48 @@
+package controllers
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	coordinationv1 "k8s.io/client-go/applyconfigurations/coordination/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// progressPeriod is the time between two reports of progress.
+const progressPeriod = 10 * time.Second
+
+// progress counts the background checks of sources and workloads since this replica came to lead.
+func (c *Controllers) progress() (done, waiting int) {
+	sourcesDone, sourcesWaiting := c.Changes.Waker.Progress()
+	done, waiting = c.Restarts.Waker.Progress()
+	return done + sourcesDone, waiting + sourcesWaiting
+}
+
+// reportProgress writes to the log and to the Lease that doctor reads: at each tick while background checks wait, and once at their end.
+func (c *Controllers) reportProgress(ctx context.Context, ticks <-chan time.Time) error {
+	log, scopes := ctrl.LoggerFrom(ctx), c.restarts.Gatherer.Scopes
+	for busy := false; ; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticks:
+		}
+		done, waiting := c.progress()
+		if !busy && waiting == 0 {
+			continue
+		}
+		busy = waiting > 0
+		log.Info("checking sources and workloads in the background", "done", done, "total", done+waiting)
+		lease := coordinationv1.Lease(v1alpha1.ProgressLease, scopes.Reserved).
+			WithAnnotations(map[string]string{v1alpha1.ProgressAnnotation: fmt.Sprintf("%d of %d", done, done+waiting)}).
+			WithSpec(coordinationv1.LeaseSpec().WithRenewTime(metav1.NewMicroTime(c.restarts.Clock.Now())))
+		if err := c.restarts.Client.Apply(ctx, lease, client.FieldOwner(v1alpha1.FieldManager), client.ForceOwnership); err != nil {
+			log.Error(err, "store the progress for kubectl kick doctor")
+		}
+	}
+}

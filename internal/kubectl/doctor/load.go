@@ -1,0 +1,67 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+)
+
+// checkProgress shows how far the background checks have come, if the leader has reported on them in the last minute.
+func checkProgress(ctx context.Context, e *examination) {
+	lease := &coordinationv1.Lease{}
+	err := e.Client.Get(ctx, client.ObjectKey{Namespace: e.Namespace, Name: v1alpha1.ProgressLease}, lease)
+	if at := lease.Spec.RenewTime; err == nil && at != nil && e.Now().Sub(at.Time) < time.Minute { // checkLeader reports an error.
+		e.ok("%s background checks of sources and workloads are done; changes go first", lease.Annotations[v1alpha1.ProgressAnnotation])
+	}
+}
+
+// checkMemory warns of a replica that ran out of memory, or uses more than four fifths of its limit.
+func checkMemory(ctx context.Context, e *examination) {
+	var pods corev1.PodList
+	if e.manager == nil || e.failed(e.Client.List(ctx, &pods, client.InNamespace(e.Namespace),
+		client.MatchingLabels(e.manager.Deployment.Spec.Template.Labels)), "the Pods of KICK") {
+		return
+	}
+	for _, pod := range pods.Items {
+		manager := pod.Spec.Containers[0]
+		limit := manager.Resources.Limits.Memory().Value() >> 20
+		remedy := fmt.Sprintf("set the chart's resources.limits.memory to %dMi", 2*limit)
+		if limit == 0 {
+			remedy = "raise the chart's resources.requests.memory: without a limit, the node ran out of memory"
+		}
+		for _, status := range pod.Status.ContainerStatuses {
+			if last := status.LastTerminationState.Terminated; status.Name == manager.Name && last != nil && last.Reason == "OOMKilled" {
+				e.found(Warning, remedy, "%s was OOMKilled at %s; restarts: %d", pod.Name, last.FinishedAt.UTC().Format(time.RFC3339),
+					status.RestartCount)
+			}
+		}
+		if used := memoryOf(ctx, e, &pod) >> 20; limit > 0 && used > limit*4/5 {
+			e.found(Warning, remedy, "%s uses %d MiB of its limit of %d MiB", pod.Name, used, limit)
+		}
+	}
+}
+
+// memoryOf is the working set of the manager in bytes. It is zero if the Metrics API, which is optional, does not answer.
+func memoryOf(ctx context.Context, e *examination, pod *corev1.Pod) int64 {
+	metrics := &unstructured.Unstructured{}
+	metrics.SetGroupVersionKind(schema.GroupVersionKind{Group: "metrics.k8s.io", Version: "v1beta1", Kind: "PodMetrics"})
+	_ = e.Client.Get(ctx, client.ObjectKeyFromObject(pod), metrics)
+	containers, _, _ := unstructured.NestedSlice(metrics.Object, "containers")
+	for _, container := range containers {
+		if fields, _ := container.(map[string]any); fields["name"] == pod.Spec.Containers[0].Name {
+			text, _, _ := unstructured.NestedString(fields, "usage", "memory")
+			used, _ := resource.ParseQuantity(text)
+			return used.Value()
+		}
+	}
+	return 0
+}

@@ -1,0 +1,73 @@
+package doctor_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/kubectl/doctor"
+)
+
+// linesOf returns the findings of one check.
+func linesOf(t *testing.T, h *fakeCluster, check string) (lines string) {
+	t.Helper()
+	for _, finding := range doctor.Examine(t.Context(), h.input(t)) {
+		if finding.Check == check {
+			lines += string(finding.Status) + ": " + finding.Detail + " → " + finding.Remedy
+		}
+	}
+	return lines
+}
+
+func TestTheDoctorWarnsOfTooLittleMemory(t *testing.T) {
+	const (
+		killed = "warning: kick-a was OOMKilled at 2026-08-06T12:00:00Z; restarts: 3 → "
+		double = "set the chart's resources.limits.memory to 1024Mi"
+	)
+	for name, tc := range map[string]struct{ app, limit, used, lastEnd, want string }{
+		"enough":                  {"kick", "512Mi", "409Mi", "Error", ""},
+		"no Metrics API":          {"kick", "512Mi", "", "Error", ""},
+		"near the limit":          {"kick", "512Mi", "419840Ki", "Error", "warning: kick-a uses 410 MiB of its limit of 512 MiB → " + double},
+		"no limit":                {"kick", "0", "410Mi", "Error", ""},
+		"killed":                  {"kick", "512Mi", "", "OOMKilled", killed + double},
+		"another program, killed": {"other", "512Mi", "", "OOMKilled", ""},
+		"killed without a limit": {
+			"kick", "0", "", "OOMKilled", killed + "raise the chart's resources.requests.memory: without a limit, the node ran out of memory",
+		},
+	} {
+		h, pod := healthy(t), named(&corev1.Pod{}, home, "kick-a")
+		get[*appsv1.Deployment](h).Spec.Template.Labels, pod.Labels = map[string]string{"app": "kick"}, map[string]string{"app": tc.app}
+		pod.Spec.Containers = []corev1.Container{{Name: "manager", Resources: corev1.ResourceRequirements{
+			Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(tc.limit)},
+		}}}
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "manager", RestartCount: 3, LastTerminationState: corev1.ContainerState{
+			Terminated: &corev1.ContainerStateTerminated{Reason: tc.lastEnd, FinishedAt: metav1.NewTime(noon)},
+		}}}
+		h.objects, h.memory = append(h.objects, pod), tc.used
+		if diff := cmp.Diff(tc.want, linesOf(t, h, "Memory")); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+func TestTheDoctorShowsRecentProgress(t *testing.T) {
+	for age, want := range map[time.Duration]string{
+		10 * time.Second: "ok: 10 of 40 background checks of sources and workloads are done; changes go first → ",
+		time.Hour:        "",
+	} {
+		h, lease := healthy(t), named(&coordinationv1.Lease{}, home, v1alpha1.ProgressLease)
+		lease.Annotations = map[string]string{v1alpha1.ProgressAnnotation: "10 of 40"}
+		lease.Spec.RenewTime = &metav1.MicroTime{Time: noon.Add(-age)}
+		h.objects = append(h.objects, lease)
+		if got := linesOf(t, h, "Progress"); got != want {
+			t.Errorf("after %s: got %q, want %q", age, got, want)
+		}
+	}
+}
