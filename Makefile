@@ -318,6 +318,11 @@ bench: build bin/testbed $(if $(AGAINST),bin/manager-against) ## Measure KICK on
 	cd test/bench && go run . -scale $(SCALE) -phases '$(PHASES)' -json $(abspath $(BENCH_JSON)) \
 	  $(if $(AGAINST),-against $(abspath bin/manager-against)) $(BENCH_FLAGS)
 
+.PHONY: bench-growth
+bench-growth: ## Measure a larger cluster with the defaults, and compare its costs with those of SCALE=1 (SCALE=10)
+	$(MAKE) bench SCALE=1 BENCH= BENCH_JSON=bin/bench-baseline.json BENCH_FLAGS='-growth $(BENCH_FLAGS)'
+	$(MAKE) bench BENCH= BENCH_FLAGS='-growth -baseline=$(abspath bin/bench-baseline.json) $(BENCH_FLAGS)'
+
 .PHONY: bin/manager-against
 bin/manager-against:
 	@echo "Building the manager of $(AGAINST)"

@@ -2,16 +2,13 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -27,6 +24,9 @@ const (
 	kickSelector = "app.kubernetes.io/name=kick"
 	// loaders is how many objects are created, or sources changed, at a time.
 	loaders = 32
+	nodes   = 3
+	// mostWorkloads leaves room for rollouts: a node takes 10,000 Pods.
+	mostWorkloads = nodes * 9000
 )
 
 var scheme = newScheme()
@@ -42,34 +42,58 @@ func newScheme() *runtime.Scheme {
 type bench struct {
 	options options
 	shape   Shape
-	out     io.Writer
+	out     *progress
 	report  *Report
 
-	bed    *testbed.Testbed
-	config *rest.Config
-	k8s    *cluster
-	kick   *manager
-	sight  *sight
+	binaries testbed.Binaries
+	bed      *testbed.Testbed
+	config   *rest.Config
+	k8s      *cluster
+	kick     *manager
+	sight    *sight
 	// replaced is set once KICK has stopped for good and another tool restarts the workloads.
 	replaced bool
 }
 
-// start boots a control plane, installs KICK and loads the shape. It leaves KICK stopped, so the first phase shows an adoption.
-func (b *bench) start(ctx context.Context, defaults bool) error {
-	program, err := filepath.Abs(b.options.manager)
-	if err != nil {
-		return fmt.Errorf("find the manager: %w", err)
+// start boots a loaded cluster. KICK is installed and stopped, so the first phase shows a first start.
+func (b *bench) start(ctx context.Context, defaults bool) (err error) {
+	if b.binaries, err = testbed.Build(ctx, testbed.BuildOptions{Out: b.out}); err != nil {
+		return err
 	}
-	binaries, err := testbed.Build(ctx, testbed.BuildOptions{Out: b.out})
+	clusters := b.options.clusters
+	if clusters == "" {
+		if clusters, err = os.MkdirTemp("", "kick-bench-"); err != nil {
+			return fmt.Errorf("make a folder: %w", err)
+		}
+		defer func() { err = errors.Join(err, os.RemoveAll(clusters)) }()
+	}
+	data, err := b.loaded(ctx, clusters, defaults)
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "kick-bench-")
+	b.out.begin("starting the control plane with %d workloads", b.shape.Workloads())
+	if err := b.boot(ctx, os.TempDir(), data); err != nil {
+		return err
+	}
+	if b.sight, err = watchCluster(ctx, b.config); err != nil {
+		return err
+	}
+	if err := b.awaitRollouts(ctx, b.shape.everyWorkload()); err != nil {
+		return err
+	}
+	b.out.show(b.status)
+	return b.awaitControlPlane(ctx)
+}
+
+// boot starts a control plane in a new folder below parent. It begins with a copy of the data of etcd, or empty.
+func (b *bench) boot(ctx context.Context, parent, data string) error {
+	dir, err := os.MkdirTemp(parent, "kick-bench-")
 	if err != nil {
 		return fmt.Errorf("make a folder: %w", err)
 	}
 	b.bed, err = testbed.Start(ctx, testbed.Options{
-		Dir: dir, Binaries: binaries, CertManager: true, Images: map[string]string{image: program}, Out: b.out,
+		Dir: dir, EtcdData: data, Binaries: b.binaries, Nodes: nodes, CertManager: true, Out: b.out,
+		Images:  map[string]string{image: b.options.manager},
 		PodHook: func(_ *corev1.Pod, _ string, launch *testbed.PodLaunch) { maps.Copy(launch.Env, b.options.environment) },
 	})
 	if err != nil {
@@ -82,13 +106,23 @@ func (b *bench) start(ctx context.Context, defaults bool) error {
 	if b.k8s.Client, err = client.New(b.config, client.Options{Scheme: scheme}); err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
-	if err := b.install(ctx, defaults); err != nil {
-		return err
+	return nil
+}
+
+// awaitRollouts waits until the rollouts of the workloads are complete.
+func (b *bench) awaitRollouts(ctx context.Context, keys []client.ObjectKey) error {
+	return poll(ctx, intervalFor(keys), "the workloads to be rolled out", func() (bool, error) {
+		return b.sight.rolledOut(keys) == len(keys), nil
+	})
+}
+
+// status says how far the cluster has come, and what KICK has used.
+func (b *bench) status() string {
+	usage, err := b.kick.usage()
+	if err != nil {
+		return b.sight.String() // KICK is stopped, or has two replicas.
 	}
-	if b.sight, err = watchCluster(ctx, b.config); err != nil {
-		return err
-	}
-	return b.load(ctx, defaults)
+	return fmt.Sprintf("%s; KICK: %s", b.sight, usage)
 }
 
 // stop ends the control plane and removes its folder, unless -keep is set.
@@ -121,42 +155,13 @@ func (b *bench) install(ctx context.Context, defaults bool, settings ...string) 
 	return nil
 }
 
-// load creates the shape. The policies come first, because they need KICK's webhook. KICK is stopped for the rest.
-func (b *bench) load(ctx context.Context, defaults bool) error {
-	began := time.Now()
-	var namespaces, policies []client.Object
-	for _, name := range b.shape.namespaces() {
-		namespaces = append(namespaces, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
-		everything := policy(name)
-		if defaults {
-			everything.Spec.Restart = v1alpha1.Restart{}
-		}
-		policies = append(policies, everything)
-	}
-	if err := b.k8s.create(ctx, namespaces, policies); err != nil {
-		return err
-	}
-	if err := b.kick.stop(ctx); err != nil {
-		return err
-	}
-	workloads := b.shape.workloads()
-	if err := b.k8s.create(ctx, b.shape.stock(), workloads); err != nil {
-		return err
-	}
-	err := poll(ctx, time.Second, "the workloads to be rolled out", func() (bool, error) {
-		return b.sight.rolledOut(keysOf(workloads)) == len(workloads), nil
-	})
-	fmt.Fprintf(b.out, "loaded %d workloads in %s\n", len(workloads), time.Since(began).Round(time.Second))
-	return err
-}
-
 // reportUsage adds the peak memory and the CPU time of KICK's process to the report.
 func (b *bench) reportUsage(phase string) error {
 	usage, err := b.kick.usage()
 	if err != nil {
 		return err
 	}
-	b.report.add(phase, "peak RSS since the last start", mebibytes(usage.PeakRSS), "MiB").atMost(peakMebibytes)
+	b.report.add(phase, "peak RSS since the last start", mebibytes(usage.PeakRSS), "MiB").atMost(peakMebibytes(b.shape))
 	b.report.add(phase, "CPU since the last start", usage.CPU.Seconds(), "s")
 	return nil
 }

@@ -71,5 +71,5 @@ func TestKickAsksLittleOfTheAPIServer(t *testing.T) {
 
 // everyPhaseBut lists all phases, including the optional ones, except the given ones.
 func everyPhaseBut(left ...string) string {
-	return strings.Join(slices.DeleteFunc(phaseNames(), func(name string) bool { return slices.Contains(left, name) }), ",")
+	return strings.Join(slices.DeleteFunc(namesOf(phases), func(name string) bool { return slices.Contains(left, name) }), ",")
 }

@@ -7,7 +7,6 @@ const (
 	changeP99Milliseconds = 40
 	fanOutSeconds         = 5
 	burstSeconds          = 12
-	peakMebibytes         = 130
 	requestsPerChange     = 14
 	requestsPerConsumer   = 14
 	readsPerRestart       = 4
@@ -21,6 +20,22 @@ const (
 	requestsPerSingle = 12
 	requestsPerBurst  = 14
 )
+
+// The targets for a cluster that grows, with the defaults.
+const (
+	peakMebibytesOfS    = 100
+	peakMebibytesOfTenS = 320
+	// toleratedGrowth is how much more a workload or a restart may cost than on shape S.
+	toleratedGrowth = 1.25
+	// duringStartSeconds is the time from a change during a start until the restart. It includes the quiet period.
+	duringStartSeconds = 15
+)
+
+// peakMebibytes is the target for KICK's memory, on the line through those for shape S and for ten times that size.
+func peakMebibytes(shape Shape) float64 {
+	beyond := max(0, float64(shape.Workloads())/float64(scaled(1).Workloads())-1)
+	return peakMebibytesOfS + (peakMebibytesOfTenS-peakMebibytesOfS)*beyond/9
+}
 
 // On the machine that the budget was set on, the quickest other tool took this long from change to stamp. Like the reference
 // client, that tool makes two requests for each change.

@@ -21,7 +21,7 @@ func (b *bench) restarts(ctx context.Context, keys []client.ObjectKey, trigger f
 		return nil, err
 	}
 	var latencies []time.Duration
-	err = poll(ctx, 20*time.Millisecond, fmt.Sprintf("%d restarts", len(keys)), func() (bool, error) {
+	err = poll(ctx, intervalFor(keys), fmt.Sprintf("%d restarts", len(keys)), func() (bool, error) {
 		latencies = b.sight.latencies(before, began)
 		return len(latencies) == len(keys) && b.sight.rolledOut(keys) == len(keys), nil
 	})

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -28,15 +29,19 @@ type options struct {
 	idle        time.Duration
 	json        string
 	keep        bool
+	growth      bool
+	sample      int
 	helm        []string
 	peer        string
 	environment map[string]string
 
-	// manager, against, plugin and chart are paths, absolute or relative to the working folder.
-	manager string
-	against string
-	plugin  string
-	chart   string
+	// These are paths, absolute or relative to the working folder.
+	manager  string
+	against  string
+	plugin   string
+	chart    string
+	clusters string
+	baseline string
 }
 
 func parseOptions(arguments []string) (options, error) {
@@ -44,21 +49,22 @@ func parseOptions(arguments []string) (options, error) {
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.Float64Var(&o.scale, "scale", 0.02,
 		"The size of the cluster, as a multiple of shape S: 200 namespaces, 2,300 Deployments, 10,000 Secrets and ConfigMaps.")
-	flags.IntVar(&o.release, "release-bytes", 50<<10,
-		"How large the release records of Helm are. KICK does not read them; the API server and etcd hold them.")
+	flags.IntVar(&o.release, "release-bytes", 0,
+		"How large the release records of Helm are. By default 50 KiB, divided by the scale if that is above 1.")
+	flags.StringVar(&o.clusters, "clusters", "",
+		"A folder that keeps loaded clusters. A run with the same shape, chart and version of Kubernetes begins with a copy.")
+	flags.BoolVar(&o.growth, "growth", false,
+		"Measure what has to hold at every size, with the defaults. Its phases are "+strings.Join(namesOf(growthPhases), ", ")+".")
+	flags.StringVar(&o.baseline, "baseline", "", "With -growth, the JSON file of such a run on a smaller cluster, to compare the costs with.")
+	flags.IntVar(&o.sample, "sample", 300, "With -growth, how many restarts of the consumers of one change are measured once all are queued.")
 	flags.StringVar(&o.manager, "manager", "../../bin/manager", "The manager binary to measure. It has to accept this chart's flags.")
 	flags.StringVar(&o.against, "against", "",
 		"Another manager binary. The two are measured in turn, with the defaults, and the table shows their ratios.")
 	flags.IntVar(&o.rounds, "rounds", 3, "With -against, how often each build is measured.")
-	flags.Func("phases", "The phases to run, separated by commas: "+strings.Join(phaseNames(), ", ")+
+	flags.Func("phases", "The phases to run, separated by commas: "+strings.Join(namesOf(phases), ", ")+
 		". By default all run but the optional ones.",
 		func(text string) error {
-			for name := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' }) {
-				if !slices.Contains(phaseNames(), name) {
-					return fmt.Errorf("there is no phase %q", name)
-				}
-				o.phases = append(o.phases, name)
-			}
+			o.phases = append(o.phases, strings.FieldsFunc(text, func(r rune) bool { return r == ',' })...)
 			return nil
 		})
 	flags.IntVar(&o.repeat, "repeat", 100, "How often a single change is measured.")
@@ -79,16 +85,38 @@ func parseOptions(arguments []string) (options, error) {
 	if err := flags.Parse(arguments); err != nil {
 		return o, err
 	}
-	if o.scale <= 0 || o.repeat < 1 || o.rounds < 1 || o.idle <= 0 || o.release <= 0 {
-		return o, errors.New("-scale, -repeat, -rounds, -idle and -release-bytes must be positive")
-	}
-	if o.against != "" && len(o.phases) > 0 {
-		return o, errors.New("-against has phases of its own: leave out -phases")
-	}
-	return o, nil
+	return o, o.check()
 }
 
-func phaseNames() []string {
+func (o options) check() error {
+	for _, name := range o.phases {
+		if !slices.Contains(namesOf(o.offered()), name) {
+			return fmt.Errorf("there is no phase %q", name)
+		}
+	}
+	choosesPhases := o.growth || len(o.phases) > 0
+	switch {
+	case o.scale <= 0, o.repeat < 1, o.rounds < 1, o.sample < 1, o.idle <= 0, o.release < 0:
+		return errors.New("-scale, -repeat, -rounds, -sample, -idle and -release-bytes must be positive")
+	case scaled(o.scale).Workloads() > mostWorkloads:
+		return fmt.Errorf("the nodes have room for %d workloads: choose a smaller -scale", mostWorkloads)
+	case o.against != "" && choosesPhases:
+		return errors.New("-against has phases of its own: leave out -phases and -growth")
+	case o.baseline != "" && !o.growth:
+		return errors.New("-baseline needs -growth")
+	}
+	return nil
+}
+
+// offered returns the phases that -phases chooses from.
+func (o options) offered() []phase {
+	if o.growth {
+		return growthPhases
+	}
+	return phases
+}
+
+func namesOf(phases []phase) []string {
 	var names []string
 	for _, p := range phases {
 		names = append(names, p.name)
@@ -123,23 +151,30 @@ func run() error {
 
 // measure runs the benchmark. If a phase fails, the table still shows the earlier measurements.
 func measure(ctx context.Context, o options, progress, table io.Writer) (*Report, error) {
-	report, err := perform(ctx, o, chosen(o.phases), false, progress)
+	baseline, err := readBaseline(o.baseline)
+	if err != nil {
+		return nil, err
+	}
+	report, err := perform(ctx, o, chosen(o.offered(), o.phases), o.growth, progress)
 	if report == nil {
 		return nil, err
 	}
+	report.addGrowth(baseline)
 	report.Markdown(table)
 	return report, errors.Join(err, writeJSON(o.json, report))
 }
 
 // perform runs phases on a new cluster, which begins with the defaults or without delays.
-func perform(ctx context.Context, o options, phases []phase, defaults bool, progress io.Writer) (report *Report, err error) {
+func perform(ctx context.Context, o options, phases []phase, defaults bool, out io.Writer) (report *Report, err error) {
 	version, err := exec.CommandContext(ctx, o.manager, "--version").Output()
 	if err != nil {
 		return nil, fmt.Errorf("run the manager: %w", err)
 	}
 	ctrllog.SetLogger(logr.Discard())
 	shape := scaled(o.scale)
-	shape.ReleaseBytes = o.release
+	shape.ReleaseBytes = cmp.Or(o.release, shape.ReleaseBytes)
+	progress := &progress{out: out, began: time.Now()}
+	defer progress.repeatEvery(progressInterval)()
 	b := &bench{options: o, shape: shape, out: progress, report: newReport(shape, strings.TrimSpace(string(version)))}
 	ctx, stopWatches := context.WithCancel(ctx)
 	defer func() {

@@ -99,3 +99,14 @@ func (m *manager) restart(ctx context.Context) (Usage, error) {
 	}
 	return m.usage()
 }
+
+// idle waits until KICK has all but stopped using the CPU. After a start it checks every request without a call to the API server.
+func (m *manager) idle(ctx context.Context) error {
+	before := -time.Hour
+	return poll(ctx, stillness, "KICK to be idle", func() (bool, error) {
+		usage, err := m.usage()
+		used := usage.CPU - before
+		before = usage.CPU
+		return used < stillness/20, err
+	})
+}

@@ -39,7 +39,7 @@ var phases = []phase{
 }
 
 // chosen returns the phases of these names, or the usual ones for none. Adoption always runs, because the other phases depend on it.
-func chosen(names []string) []phase {
+func chosen(phases []phase, names []string) []phase {
 	return slices.DeleteFunc(slices.Clone(phases), func(p phase) bool {
 		return p.name != "adoption" && !slices.Contains(names, p.name) && (len(names) > 0 || p.optional)
 	})
@@ -48,6 +48,7 @@ func chosen(names []string) []phase {
 func (b *bench) run(ctx context.Context, phases []phase) error {
 	for _, p := range phases {
 		began := time.Now()
+		b.out.begin("phase %s", p.name)
 		if err := p.run(ctx, b); err != nil {
 			return fmt.Errorf("phase %s: %w", p.name, err)
 		}
@@ -60,8 +61,7 @@ func (b *bench) run(ctx context.Context, phases []phase) error {
 			return err
 		}
 		b.report.Usage[p.name] = usage
-		fmt.Fprintf(b.out, "%-10s took %s, peak %.0f MiB, now %.0f MiB, CPU %s; %s\n", p.name, time.Since(began).Round(time.Second),
-			mebibytes(usage.PeakRSS), mebibytes(usage.RSS), usage.CPU.Round(10*time.Millisecond), b.report.Traffic[p.name])
+		fmt.Fprintf(b.out, "%-10s took %s, %s; %s\n", p.name, time.Since(began).Round(time.Second), usage, b.report.Traffic[p.name])
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // patience ends a phase that hangs.
@@ -20,6 +21,11 @@ func poll(ctx context.Context, interval time.Duration, what string, done func() 
 		return fmt.Errorf("wait for %s: %w", what, errors.Join(err, context.Cause(ctx)))
 	}
 	return nil
+}
+
+// intervalFor is the pause between two looks at the workloads. Looking at thousands must not take the CPU from KICK.
+func intervalFor(keys []client.ObjectKey) time.Duration {
+	return max(20*time.Millisecond, time.Duration(len(keys))*20*time.Microsecond)
 }
 
 // sleep waits for a duration, unless the context ends first.

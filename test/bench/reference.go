@@ -151,7 +151,11 @@ func (r *reference) restart(next job) error {
 	if err := r.bench.k8s.Get(r.ctx, client.ObjectKeyFromObject(source), source); err != nil {
 		return fmt.Errorf("read the source: %w", err)
 	}
-	consumer := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: next.consumer.Namespace, Name: next.consumer.Name}}
-	return r.bench.k8s.patch(r.ctx, consumer, `{"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`,
-		referenceAnnotation, source.GetResourceVersion())
+	return r.bench.k8s.restart(r.ctx, next.consumer, source.GetResourceVersion())
+}
+
+// restart changes the Pod template of a workload, as the reference client does.
+func (c *cluster) restart(ctx context.Context, key client.ObjectKey, value string) error {
+	consumer := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	return c.patch(ctx, consumer, `{"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`, referenceAnnotation, value)
 }

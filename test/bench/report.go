@@ -53,6 +53,8 @@ type Row struct {
 	// LimitHere is the target of time on this machine, or nil if the reference did not run.
 	LimitHere *float64 `json:"limitHere,omitempty"`
 	Measured  float64  `json:"measured"`
+	// Flat is true for a cost that should not grow with the cluster.
+	Flat bool `json:"flat,omitempty"`
 }
 
 // Met reports whether the row meets its target. A row without a target does.

@@ -23,12 +23,13 @@ const (
 
 // Shape S, at scale 1.
 const (
-	namespacesOfS = 200
-	sharersOfS    = 300
-	burstOfS      = 500
-	touchesOfS    = 200
-	missedOfS     = 20
-	waitingOfS    = 50
+	namespacesOfS   = 200
+	sharersOfS      = 300
+	burstOfS        = 500
+	touchesOfS      = 200
+	missedOfS       = 20
+	waitingOfS      = 50
+	releaseBytesOfS = 50 << 10
 )
 
 // sharedNamespace holds the workloads that share the ConfigMap sharedName.
@@ -52,12 +53,13 @@ type Shape struct {
 	ReleaseBytes int `json:"releaseBytes"`
 }
 
-// scaled is shape S times a factor, with at least one of everything.
+// scaled is shape S times a factor, with at least one of everything. The release records of a larger cluster together take as much as
+// those of shape S: KICK does not read them, and four processes of the control plane hold each.
 func scaled(factor float64) Shape {
 	times := func(n int) int { return max(1, int(math.Round(float64(n)*factor))) }
 	shape := Shape{
 		Namespaces: times(namespacesOfS), Sharers: times(sharersOfS), Burst: times(burstOfS), Touches: times(touchesOfS),
-		Missed: times(missedOfS), Waiting: times(waitingOfS),
+		Missed: times(missedOfS), Waiting: times(waitingOfS), ReleaseBytes: int(releaseBytesOfS / max(1, factor)),
 	}
 	workloads := shape.Namespaces * workloadsPerNamespace
 	shape.Burst, shape.Touches = min(shape.Burst, workloads), min(shape.Touches, workloads)
@@ -80,7 +82,8 @@ func (s Shape) app(index int) client.ObjectKey {
 	}
 }
 
-func namespaceOf(index int) string { return fmt.Sprintf("bench-%03d", index) }
+// namespaceOf pads its number, as sharer does: a copy in etcd needs a name of the same length.
+func namespaceOf(index int) string { return fmt.Sprintf("bench-%05d", index) }
 
 // namespaces returns the names of all namespaces of the shape.
 func (s Shape) namespaces() []string {
@@ -129,7 +132,7 @@ func (s Shape) workloads() []client.Object {
 }
 
 func sharer(index int) client.ObjectKey {
-	return client.ObjectKey{Namespace: sharedNamespace, Name: fmt.Sprintf("sharer-%d", index)}
+	return client.ObjectKey{Namespace: sharedNamespace, Name: fmt.Sprintf("sharer-%05d", index)}
 }
 
 func fromConfigMap(name string) corev1.EnvFromSource {

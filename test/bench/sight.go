@@ -1,8 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -14,6 +17,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/stored"
 )
 
 // sight holds the state of workloads and requests, as the benchmark's watches show it.
@@ -22,6 +26,8 @@ type sight struct {
 	complete map[client.ObjectKey]bool
 	stamps   map[client.ObjectKey]stamp
 	phases   map[client.ObjectKey]v1alpha1.Phase
+	// due holds the workloads that have waited for the concurrency limit or have restarted.
+	due map[client.ObjectKey]bool
 
 	// incomplete holds the watched workloads that are rolling out. most is its largest size so far.
 	watched, incomplete map[client.ObjectKey]bool
@@ -38,6 +44,7 @@ type stamp struct {
 func watchCluster(ctx context.Context, config *rest.Config) (*sight, error) {
 	s := &sight{
 		complete: map[client.ObjectKey]bool{}, stamps: map[client.ObjectKey]stamp{}, phases: map[client.ObjectKey]v1alpha1.Phase{},
+		due: map[client.ObjectKey]bool{},
 	}
 	watches, err := cache.New(config, cache.Options{Scheme: scheme, DefaultTransform: cache.TransformStripManagedFields()})
 	if err != nil {
@@ -111,33 +118,68 @@ func (s *sight) request(object any) {
 	shown := object.(*v1alpha1.KickRequest)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.phases[client.ObjectKey{Namespace: shown.Namespace, Name: shown.Spec.TargetRef.Name}] = shown.Status.Phase
+	key := client.ObjectKey{Namespace: shown.Namespace, Name: shown.Spec.TargetRef.Name}
+	s.phases[key] = shown.Status.Phase
+	if stored.StageOf(&shown.Status) == stored.Queued || stored.Restarting(&shown.Status) {
+		s.due[key] = true
+	}
+}
+
+// pastQuietPeriod counts the workloads that have waited for the concurrency limit or have restarted.
+func (s *sight) pastQuietPeriod(keys []client.ObjectKey) int {
+	return s.count(keys, func(key client.ObjectKey) bool { return s.due[key] })
+}
+
+// count counts the workloads for which a condition holds. The condition runs under the lock.
+func (s *sight) count(keys []client.ObjectKey, holds func(client.ObjectKey) bool) (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, key := range keys {
+		if holds(key) {
+			n++
+		}
+	}
+	return n
+}
+
+// String counts the rollouts, and the requests in each phase.
+func (s *sight) String() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	counts := map[string]int{}
+	for _, complete := range s.complete {
+		if !complete {
+			counts["rolling out"]++
+		}
+	}
+	for _, phase := range s.phases {
+		counts[cmp.Or(string(phase), "new")]++
+	}
+	text := fmt.Sprintf("%d requests", len(s.phases))
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		text += fmt.Sprintf(", %d %s", counts[name], name)
+	}
+	return text
+}
+
+// requested lists those of the workloads that have a request.
+func (s *sight) requested(keys []client.ObjectKey) []client.ObjectKey {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(keys), func(key client.ObjectKey) bool {
+		_, has := s.phases[key]
+		return !has
+	})
 }
 
 // rolledOut counts the workloads of the shape whose rollout is complete.
 func (s *sight) rolledOut(keys []client.ObjectKey) int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	n := 0
-	for _, key := range keys {
-		if s.complete[key] {
-			n++
-		}
-	}
-	return n
+	return s.count(keys, func(key client.ObjectKey) bool { return s.complete[key] })
 }
 
-// in counts the workloads whose request is in the phase.
-func (s *sight) in(keys []client.ObjectKey, phase v1alpha1.Phase) int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	n := 0
-	for _, key := range keys {
-		if s.phases[key] == phase {
-			n++
-		}
-	}
-	return n
+// in counts the workloads whose request is in one of the phases.
+func (s *sight) in(keys []client.ObjectKey, phases ...v1alpha1.Phase) int {
+	return s.count(keys, func(key client.ObjectKey) bool { return slices.Contains(phases, s.phases[key]) })
 }
 
 // stampsOf copies the stamps of the workloads.
@@ -164,9 +206,9 @@ func (s *sight) latencies(before map[client.ObjectKey]stamp, began time.Time) []
 	return latencies
 }
 
-// settled waits until each workload's request has reached the phase.
-func (s *sight) settled(ctx context.Context, keys []client.ObjectKey, phase v1alpha1.Phase) error {
-	return poll(ctx, 20*time.Millisecond, fmt.Sprintf("%d requests to be settled", len(keys)), func() (bool, error) {
-		return s.in(keys, phase) == len(keys), nil
+// settled waits until each workload's request has reached one of the phases.
+func (s *sight) settled(ctx context.Context, keys []client.ObjectKey, phases ...v1alpha1.Phase) error {
+	return poll(ctx, intervalFor(keys), fmt.Sprintf("%d requests to be settled", len(keys)), func() (bool, error) {
+		return s.in(keys, phases...) == len(keys), nil
 	})
 }

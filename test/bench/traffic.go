@@ -25,7 +25,13 @@ type Traffic map[string]int
 
 // trafficSince counts since a mark.
 func (m *manager) trafficSince(mark testbed.AuditMark) (Traffic, error) {
-	events, err := m.bed.Audit().Events(testbed.AuditFilter{User: kickUser, From: mark, Match: counts})
+	return m.trafficUntil(mark, time.Now())
+}
+
+// trafficUntil counts from a mark until a time. A mark that is taken while the API server is busy could split a line of the log.
+func (m *manager) trafficUntil(mark testbed.AuditMark, end time.Time) (Traffic, error) {
+	match := func(event testbed.AuditEvent) bool { return counts(event) && !event.Time.After(end) }
+	events, err := m.bed.Audit().Events(testbed.AuditFilter{User: kickUser, From: mark, Match: match})
 	if err != nil {
 		return nil, err
 	}

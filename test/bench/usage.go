@@ -17,6 +17,10 @@ type Usage struct {
 	CPU time.Duration `json:"cpu"`
 }
 
+func (u Usage) String() string {
+	return fmt.Sprintf("peak %.0f MiB, now %.0f MiB, CPU %s", mebibytes(u.PeakRSS), mebibytes(u.RSS), u.CPU.Round(10*time.Millisecond))
+}
+
 // usageOf reads the usage of a process from /proc.
 func usageOf(pid int) (Usage, error) {
 	process, err := procfs.NewProc(pid)

@@ -98,6 +98,9 @@ func (s *site) writeKubeconfigs() error {
 // Dir is the testbed's folder.
 func (s *site) Dir() string { return s.options.Dir }
 
+// EtcdDir is the folder in which etcd stores its data.
+func (s *site) EtcdDir() string { return filepath.Join(s.options.Dir, "etcd") }
+
 func (s *site) logDir() string { return filepath.Join(s.options.Dir, "logs") }
 
 func (s *site) egressFile() string { return filepath.Join(s.options.Dir, "egress.yaml") }

@@ -12,11 +12,13 @@ func (s *servers) startCertManager(ctx context.Context) error {
 	if !s.options.CertManager {
 		return nil
 	}
-	if _, err := s.Kubectl(ctx, "create", "namespace", certManagerNamespace); err != nil {
-		return err
-	}
-	if err := s.InstallCRDs(ctx, s.options.Binaries.CertManagerCRDs); err != nil {
-		return err
+	if s.options.EtcdData == "" {
+		if _, err := s.Kubectl(ctx, "create", "namespace", certManagerNamespace); err != nil {
+			return err
+		}
+		if err := s.InstallCRDs(ctx, s.options.Binaries.CertManagerCRDs); err != nil {
+			return err
+		}
 	}
 	return s.boot(ctx, CertManager, 1, func(ports []int) launch {
 		return launch{

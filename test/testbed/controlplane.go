@@ -39,7 +39,7 @@ func (s *servers) startEtcd(ctx context.Context) error {
 		return launch{
 			path: s.options.Binaries.Etcd,
 			args: []string{
-				"--data-dir=" + filepath.Join(s.options.Dir, "etcd"),
+				"--data-dir=" + s.EtcdDir(),
 				"--listen-client-urls=" + client,
 				"--advertise-client-urls=" + client,
 				"--listen-peer-urls=" + peer,

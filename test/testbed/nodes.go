@@ -60,7 +60,7 @@ func (p nodePool) startNodes(ctx context.Context) error {
 			ready: healthy("http://" + local(ports[0]) + "/healthz"),
 		}
 	})
-	if err != nil {
+	if err != nil || p.options.EtcdData != "" {
 		return err
 	}
 	return p.createNodes(ctx)

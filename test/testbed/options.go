@@ -19,6 +19,8 @@ type Options struct {
 	Dir string
 	// Binaries come from Build.
 	Binaries Binaries
+	// EtcdData, if set, is the EtcdDir of a stopped testbed with the same options. This testbed begins with a copy of its objects.
+	EtcdData string
 	// Nodes is the number of Nodes; the default is 3.
 	Nodes int
 	// CertManager also starts cert-manager's controllers.

@@ -125,6 +125,11 @@ func (t *Testbed) prepare(context.Context) (err error) {
 	if err := os.MkdirAll(t.logDir(), 0o755); err != nil {
 		return fmt.Errorf("create folder: %w", err)
 	}
+	if t.options.EtcdData != "" {
+		if err := os.CopyFS(t.EtcdDir(), os.DirFS(t.options.EtcdData)); err != nil {
+			return fmt.Errorf("copy the data of etcd: %w", err)
+		}
+	}
 	t.credentials, err = newCredentials(filepath.Join(t.options.Dir, "pki"))
 	return err
 }
@@ -188,6 +193,9 @@ func (t *Testbed) shutDown(ctx context.Context) error {
 	t.progress("stopped in %s", time.Since(began).Round(100*time.Millisecond))
 	return errors.Join(problems...)
 }
+
+// EtcdURL is the address of the testbed's etcd.
+func (t *Testbed) EtcdURL() string { return t.servers.etcdURL }
 
 // StartSecondAPIServer starts the component SecondAPIServer on the same etcd, and returns an administrator's access to it.
 // No other component uses this server, and it writes no audit log. Call it at most once.
