@@ -118,7 +118,7 @@ func TestBadSettingsForReloaderAreRefusedAndSelectNothing(t *testing.T) {
 		"did you mean " + reloader.Search:                               with(renames{"search": "x.io/search"}),
 		"write the usual name first":                                    with(renames{"x.io/auto": v1alpha1.AnnotationName(reloader.Auto)}),
 		`annotations[` + reloader.Auto + `]: Invalid value: "x.io/a b"`: with(renames{reloader.Auto: "x.io/a b"}),
-		`"": is no valid name`:                                          with(renames{reloader.Auto: ""}),
+		`"": is not an annotation name`:                                          with(renames{reloader.Auto: ""}),
 	} {
 		parsed, faults := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Discovery: discovery}})
 		if len(faults) != 1 || !strings.Contains(faults[0].Error(), want) || parsed.SelectsWorkload(annotated(nil)) {
