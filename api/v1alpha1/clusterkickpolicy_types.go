@@ -4,91 +4,104 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// ClusterKickPolicySpec has the fields of a KickPolicySpec, for many namespaces.
+// ClusterKickPolicySpec has the fields of a KickPolicySpec, and applies them to all namespaces that it selects.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.scheduleOnly) || !self.scheduleOnly || !has(self.discovery) && !(has(self.restart) && (has(self.restart.canary) || has(self.restart.maxConcurrent))) && !(has(self.gitOps) && has(self.gitOps.provider) && self.gitOps.provider != 'None')",message="scheduleOnly leaves discovery, gitOps.provider, restart.canary and restart.maxConcurrent without effect; move them to another policy"
+// +kubebuilder:validation:XValidation:rule="!has(self.scheduleOnly) || !self.scheduleOnly || !has(self.discovery) && !(has(self.restart) && (has(self.restart.canary) || has(self.restart.maxConcurrent))) && !(has(self.gitOps) && has(self.gitOps.provider) && self.gitOps.provider != 'None')",message="scheduleOnly cannot be combined with discovery, gitOps.provider, restart.canary or restart.maxConcurrent; move them to another policy"
 type ClusterKickPolicySpec struct {
-	// namespaceSelector selects namespaces by their labels. Without it the policy applies to all. It never applies to KICK's own.
+	// namespaceSelector selects the namespaces that the policy applies to, by their labels. If you omit it, the policy applies to all
+	// namespaces, including kube-system. The policy never applies to the namespace that KICK runs in.
 	//
 	// Example: {matchLabels: {stage: production}}
 	//
 	// +optional
 	NamespaceSelector metav1.LabelSelector `json:"namespaceSelector,omitzero"`
 
-	// discovery selects the workloads to manage in each of the namespaces. Without it the policy manages nothing, and restrains
-	// every workload that another policy manages there.
+	// discovery selects the workloads that KICK manages in each selected namespace. A cluster policy without discovery selects no
+	// workloads. It only adds restrictions, such as a freeze, to workloads that another policy manages in those namespaces.
 	//
 	// +optional
 	Discovery *Discovery `json:"discovery,omitempty"`
 
-	// adoption is as in a KickPolicy. Without discovery it has no effect.
+	// adoption controls what KICK assumes about Pods that were already running when KICK first sees a workload or a source (a Secret or
+	// ConfigMap). With Restart, the default, KICK restarts the workload unless timestamps show that its Pods are up to date. With Trust,
+	// KICK assumes that the Pods have the content that it finds at its first read of a source. Trust applies only if every policy that
+	// manages the workload sets it. The field has no effect without discovery.
 	//
 	// +optional
 	Adoption AdoptionMode `json:"adoption,omitempty"`
 
-	// suspend holds back every restart that this policy applies to, even if an active policy selects the workload too.
+	// suspend blocks the restarts of all workloads that this policy applies to, even if another, active policy selects them too. KICK still
+	// records changes, and the restarts continue when you set suspend to false. Defaults to false.
 	//
 	// +optional
 	// +kubebuilder:default=false
 	Suspend bool `json:"suspend,omitempty"`
 
-	// dryRun is as in a KickPolicy: the policy restarts nothing, and does not restrain an active policy.
+	// dryRun shows which workloads KICK would restart, without restarting them. A policy in dry-run mode does not restrict workloads that
+	// an active policy manages, so you can also use dryRun to turn a freeze off. Defaults to false.
 	//
 	// +optional
 	// +kubebuilder:default=false
 	DryRun bool `json:"dryRun,omitempty"`
 
-	// schedule says when restarts may run. Without windows they may run at any time.
+	// schedule limits restarts to maintenance windows, or forbids them during a freeze. By default this policy allows restarts at any time.
 	//
 	// +optional
 	Schedule Schedule `json:"schedule,omitzero"`
 
-	// scheduleOnly makes the policy a plain freeze, which restrains by schedule and suspend alone. Its guard applies only while those
-	// hold restarts back. The defaults of its other fields have no effect.
+	// scheduleOnly turns the policy into a plain freeze: only schedule and suspend restrict restarts, and the defaults of other fields,
+	// such as restart.quietPeriod, have no effect. The guard setting applies only while schedule or suspend blocks restarts. You cannot
+	// combine scheduleOnly with discovery, gitOps.provider, restart.canary or restart.maxConcurrent. Defaults to false.
 	//
 	// +optional
 	ScheduleOnly bool `json:"scheduleOnly,omitempty"`
 
-	// overrideRight says whose override passes this policy. Namespace, the default, takes the verb override on kickrequests, which a
-	// RoleBinding can give. Cluster also takes the verb override on clusterkickpolicies, which only a ClusterRoleBinding gives.
+	// overrideRight sets the permission that a user needs to bypass this policy with "kubectl kick restart --override". With Namespace, the
+	// default, the user needs the RBAC verb "override" on kickrequests, which a RoleBinding can grant. With Cluster, the user also needs
+	// the verb "override" on clusterkickpolicies, which only a ClusterRoleBinding can grant.
 	//
 	// +optional
 	OverrideRight OverrideRight `json:"overrideRight,omitempty"`
 
-	// gitOps makes restarts wait for the tool that deploys the workload.
+	// gitOps makes restarts wait for Argo CD or Flux. By default restarts wait for neither tool.
 	//
 	// +optional
 	// +kubebuilder:default={}
 	GitOps GitOps `json:"gitOps,omitzero"`
 
-	// restart sets the pace of restarts. maxConcurrent counts the workloads of all selected namespaces together.
+	// restart controls the timing and order of restarts. restart.maxConcurrent counts the workloads of all selected namespaces together.
 	//
 	// +optional
 	// +kubebuilder:default={}
 	Restart Restart `json:"restart,omitzero"`
 
-	// guard is as in a KickPolicy. The strictest guard of a workload's policies applies. Without discovery, Enforce yields to
-	// the Redirect of another policy.
+	// guard controls what the restart webhook does when anyone other than KICK restarts a workload, for example with "kubectl rollout
+	// restart". Enforce, the default, denies the restart. Redirect turns it into a manual restart that waits for the policies. Warn allows
+	// it with a warning, and "Off" allows it silently (write the quotes in YAML).
+	//
+	// If several active policies apply to a workload, the strictest mode wins. However, if this policy has no discovery and sets Enforce,
+	// and another policy sets Redirect, then Redirect applies.
 	//
 	// +optional
 	// +kubebuilder:default=Enforce
 	Guard GuardMode `json:"guard,omitempty"`
 }
 
-// OverrideRight says where the right has to be granted that passes a ClusterKickPolicy.
+// OverrideRight is the scope of the RBAC permission that a user needs to bypass a ClusterKickPolicy.
 //
 // +kubebuilder:validation:Enum=Namespace;Cluster
 type OverrideRight string
 
-// The rights.
+// The scopes of the permission.
 const (
-	// OverrideInNamespace: the right to override in the workload's namespace is enough.
+	// OverrideInNamespace requires the verb "override" on kickrequests in the workload's namespace.
 	OverrideInNamespace OverrideRight = "Namespace"
-	// OverrideInCluster: the user also needs the right to override cluster policies.
+	// OverrideInCluster also requires the verb "override" on clusterkickpolicies.
 	OverrideInCluster OverrideRight = "Cluster"
 )
 
-// ClusterKickPolicy manages or restrains the workloads of many namespaces. No policy within a namespace can lift it.
+// ClusterKickPolicy manages the workloads of many namespaces, or restricts when they may restart, for example during a cluster-wide
+// freeze. A KickPolicy in a namespace cannot loosen these restrictions.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -107,12 +120,12 @@ type ClusterKickPolicy struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// spec selects namespaces and says when their workloads may restart.
+	// spec selects namespaces and defines when their workloads may restart.
 	//
 	// +required
 	Spec ClusterKickPolicySpec `json:"spec"`
 
-	// status is written by KICK alone.
+	// status is the observed state of the policy. Only KICK writes it.
 	//
 	// +optional
 	Status KickPolicyStatus `json:"status,omitzero"`

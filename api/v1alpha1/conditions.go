@@ -10,11 +10,11 @@ import (
 // Condition types of KickPolicy, KickRequest and KickNotification. Ready, Reconciling and Stalled follow kstatus. KICK also writes
 // Reconciling and Stalled when they are False, so that a client never has to interpret a missing condition.
 const (
-	// ConditionReady is True when a policy is in force or a request has ended well.
+	// ConditionReady is True when a policy is in effect or a request has finished successfully.
 	ConditionReady = "Ready"
-	// ConditionReconciling is True while KICK expects progress without anybody's help.
+	// ConditionReconciling is True while KICK expects progress without manual action.
 	ConditionReconciling = "Reconciling"
-	// ConditionStalled is True when a person has to act.
+	// ConditionStalled is True when a problem needs manual action.
 	ConditionStalled = "Stalled"
 )
 
@@ -22,14 +22,15 @@ const (
 // was not needed or failed, and Unknown while the request is open.
 const ConditionRestarted = "Restarted"
 
-// ConditionScopeExclusive reports whether a KickPolicy is the only policy that selects its workloads. Policies may share a
-// workload. All of them then have to permit its restart.
+// ConditionScopeExclusive reports whether a KickPolicy is the only policy that selects its workloads. If several policies select a
+// workload, all of them have to allow its restart.
 const ConditionScopeExclusive = "ScopeExclusive"
 
 // Reasons of the condition ScopeExclusive.
 const (
-	// ReasonSharedWorkloads (ScopeExclusive): other policies select some of the workloads too. The message names them.
-	// Do: Nothing, if you mean it: [all of them](concepts.md#several-policies-for-one-workload) have to permit a restart.
+	// ReasonSharedWorkloads (ScopeExclusive): other policies also select some of the workloads. The message names those policies.
+	// Do: Nothing, if the overlap is intended. [All of the policies](concepts.md#several-policies-for-one-workload) have to allow a
+	// restart.
 	ReasonSharedWorkloads = "SharedWorkloads"
 	// ReasonNoOverlap (ScopeExclusive): no other policy selects any of the workloads.
 	// Do: Nothing.
@@ -44,74 +45,75 @@ const (
 	// ReasonMatched (SelectorsMatch): the policy selects workloads.
 	// Do: Nothing.
 	ReasonMatched = "Matched"
-	// ReasonNoWorkloads (SelectorsMatch): there is no workload yet that the policy could select.
-	// Do: Deploy the workloads, or check the namespace of the policy.
+	// ReasonNoWorkloads (SelectorsMatch): there are no workloads yet that the policy could select.
+	// Do: Deploy the workloads, or check that the policy is in the right namespace.
 	ReasonNoWorkloads = "NoWorkloads"
-	// ReasonNothingSelected (SelectorsMatch): a selector matches no namespace, no workload, or none of their sources. Ready shows this
-	// reason too, and stays True.
-	// Do: Mend the selector or add the labels. `kubectl kick preview -f` shows what a policy selects.
+	// ReasonNothingSelected (SelectorsMatch): a selector matches no namespace, no workload, or none of the Secrets and ConfigMaps that the
+	// workloads use. The `Ready` condition also shows this reason, but stays True.
+	// Do: Fix the selector or add the missing labels. `kubectl kick preview -f FILE` shows what a policy selects.
 	ReasonNothingSelected = "NothingSelected"
-	// ReasonPodLabelsOnly (SelectorsMatch): the policy selects some workloads, and misses others that carry the labels only on their Pods.
-	// Do: Add the labels to the workloads themselves, if KICK should manage them.
+	// ReasonPodLabelsOnly (SelectorsMatch): the policy selects some workloads, but misses others that have the labels only on their Pod
+	// template.
+	// Do: If KICK should manage those workloads, add the labels to their own `metadata.labels`.
 	ReasonPodLabelsOnly = "PodLabelsOnly"
 )
 
-// ConditionScheduleCurrent is False once a window with dates is over.
+// ConditionScheduleCurrent is False once a one-time window has ended.
 const ConditionScheduleCurrent = "ScheduleCurrent"
 
 // Reasons of the condition ScheduleCurrent.
 const (
-	// ReasonNoWindowOver (ScheduleCurrent): every window with dates is active or still to come.
+	// ReasonNoWindowOver (ScheduleCurrent): every one-time window (a window with `from` or `until`) is active or in the future.
 	// Do: Nothing.
 	ReasonNoWindowOver = "NoWindowOver"
-	// ReasonWindowOver (ScheduleCurrent): a window with dates has ended. The message names it.
+	// ReasonWindowOver (ScheduleCurrent): a one-time window has ended. The message names the window.
 	// Do: Remove the window, or give it new dates.
 	ReasonWindowOver = "WindowOver"
 )
 
-// ConditionSecretsFollowed is False on every policy while KICK runs without permission on Secrets, and absent otherwise.
+// ConditionSecretsFollowed is False on every policy while KICK runs without permission to read Secrets, and absent otherwise.
 const ConditionSecretsFollowed = "SecretsFollowed"
 
 // Reasons of a KickPolicy.
 const (
 	// ReasonSuspended (Policy): `spec.suspend` is true. KICK still records changes, and the policy stays Ready.
-	// Do: Set `spec.suspend: false` when restarts may go on.
+	// Do: Set `spec.suspend: false` to resume restarts.
 	ReasonSuspended = "Suspended"
-	// ReasonSelectorInvalid (Policy): a selector or `discovery.reloader` is invalid, so the policy selects nothing. SelectorsMatch
-	// shows this reason too.
-	// Do: Mend the field that the message names.
+	// ReasonSelectorInvalid (Policy): a selector or `discovery.reloader` is invalid, so the policy selects no workloads. The
+	// `SelectorsMatch` condition also shows this reason.
+	// Do: Fix the field that the message names.
 	ReasonSelectorInvalid = "SelectorInvalid"
 	// ReasonSharedSourcesInvalid (Policy): `restart.sharedSources` or `restart.canaryNamespaces` is invalid. The rest of the policy is in
-	// force, and each namespace has its own canaries for the sources concerned.
+	// effect, and each namespace has its own canaries for the affected Secrets and ConfigMaps.
 	// Do: Fix the field that the message names.
 	ReasonSharedSourcesInvalid = "SharedSourcesInvalid"
-	// ReasonReservedNamespace (Policy): the policy lives in KICK's own namespace, which is never managed. SelectorsMatch shows this reason
-	// too.
+	// ReasonReservedNamespace (Policy): the policy is in the namespace that KICK runs in, where KICK never manages workloads. The
+	// `SelectorsMatch` condition also shows this reason.
 	// Do: Move the policy and its workloads to another namespace.
 	ReasonReservedNamespace = "ReservedNamespace"
 )
 
 // Reasons of a KickNotification, beside Succeeded.
 const (
-	// ReasonSecretMissing (Notification): the Secret of `spec.secretRef` does not exist.
-	// Do: Create it, with the label `kick.dev/notification: "true"`.
+	// ReasonSecretMissing (Notification): the Secret that `spec.secretRef` refers to does not exist.
+	// Do: Create the Secret, with the label `kick.dev/notification: "true"`.
 	ReasonSecretMissing = "SecretMissing"
-	// ReasonSecretNotPermitted (Notification): the Secret lacks the label `kick.dev/notification: "true"` and is not permitted otherwise,
-	// or KICK runs [without Secrets](installation.md#configmaps-only).
-	// Do: Add the label, or set the chart value that the message names.
+	// ReasonSecretNotPermitted (Notification): the Secret does not have the label `kick.dev/notification: "true"` and is not allowed in
+	// another way, or KICK runs [without permission to read Secrets](installation.md#configmaps-only).
+	// Do: Add the label, or set the Helm chart value that the message names.
 	ReasonSecretNotPermitted = "SecretNotPermitted"
-	// ReasonSecretInvalid (Notification): the Secret holds no valid URL, or malformed headers.
-	// Do: Mend what the message names.
+	// ReasonSecretInvalid (Notification): the Secret does not contain a valid URL, or its headers are malformed.
+	// Do: Fix the key of the Secret that the message names.
 	ReasonSecretInvalid = "SecretInvalid"
-	// ReasonHostNotPermitted (Notification): KICK's administrator does not permit messages to the host of the URL.
-	// Do: Have the host added to the chart's `notifications.allowedHosts`.
+	// ReasonHostNotPermitted (Notification): this installation of KICK is not allowed to send messages to the host in the URL.
+	// Do: Ask your KICK administrator to add the host to the Helm chart value `notifications.allowedHosts`.
 	ReasonHostNotPermitted = "HostNotPermitted"
-	// ReasonDeliveryFailing (Notification): the receiver does not accept a message. KICK [retries](notifications.md#delivery), and the
-	// reason ends by itself when a message gets through.
-	// Do: If it lasts, check the receiver, the URL and the headers.
+	// ReasonDeliveryFailing (Notification): KICK could not deliver a message to the receiver. KICK [retries](notifications.md#delivery),
+	// and the reason clears when a message is delivered.
+	// Do: If the failure persists, check the receiver, the URL and the headers.
 	ReasonDeliveryFailing = "DeliveryFailing"
-	// ReasonReceiverGone (Notification): the receiver answers that it no longer exists. KICK sends nothing until the notification or the
-	// content of its Secret changes.
+	// ReasonReceiverGone (Notification): the receiver responded that it no longer exists. KICK sends nothing until you change the
+	// KickNotification or the content of its Secret.
 	// Do: Put a new URL into the Secret.
 	ReasonReceiverGone = "ReceiverGone"
 )
@@ -144,7 +146,7 @@ func (s *KickRequestStatus) OpenSince() time.Time {
 	return restarted.LastTransitionTime.Time
 }
 
-// Waiting reports whether a request in this phase is held back.
+// Waiting reports whether a request in this phase is blocked.
 func (p Phase) Waiting() bool {
 	switch p {
 	case PhaseWaitingForGate, PhaseWaitingForOwner, PhaseWaitingForApplicationSync, PhaseWaitingForRollout:

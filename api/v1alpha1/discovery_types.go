@@ -2,19 +2,19 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// Discovery selects workloads and sources by their labels, within the policy's namespace. A selector has at most 64 matchLabels and 64
-// matchExpressions, and an expression at most 1000 values.
+// Discovery selects the workloads that KICK manages, and their sources: the Secrets and ConfigMaps whose changes trigger a restart. A
+// label selector can have at most 64 matchLabels and 64 matchExpressions, and an expression at most 1000 values.
 type Discovery struct {
-	// workloadSelector selects workloads by their own labels, not by the labels of their Pods. Write {} to select every workload of the
-	// namespace.
+	// workloadSelector selects workloads by their own metadata.labels, not by the labels of their Pod template. Use {} to select every
+	// workload in the namespace.
 	//
 	// Example: {matchLabels: {app: web}}
 	//
 	// +required
 	WorkloadSelector metav1.LabelSelector `json:"workloadSelector"`
 
-	// kinds lists the kinds of workloads to manage. The default is Deployment, StatefulSet and DaemonSet. Rollout, of Argo Rollouts, also
-	// needs the chart value argoRollouts.enabled.
+	// kinds lists the kinds of workloads to manage. Defaults to Deployment, StatefulSet and DaemonSet. To manage Argo Rollouts, add Rollout
+	// and install KICK with the Helm chart value argoRollouts.enabled=true.
 	//
 	// Example: [Deployment, Rollout]
 	//
@@ -24,8 +24,9 @@ type Discovery struct {
 	// +kubebuilder:validation:MaxItems=4
 	Kinds []WorkloadKind `json:"kinds,omitempty"`
 
-	// honor narrows the policy to the workloads that the annotations of these tools switch on, and to the sources that those annotations
-	// name. The selectors still apply.
+	// honor makes KICK read the annotations of Stakater Reloader or Wave. The policy then manages only the workloads that opt in with those
+	// annotations, and only for the Secrets and ConfigMaps that the annotations cover. The selectors still apply. By default the policy
+	// ignores the annotations of both tools.
 	//
 	// Example: [Reloader, Wave]
 	//
@@ -35,12 +36,14 @@ type Discovery struct {
 	// +kubebuilder:validation:MaxItems=2
 	Honor []Tool `json:"honor,omitempty"`
 
-	// reloader repeats the flags with which Reloader ran. It needs Reloader in honor.
+	// reloader holds the equivalents of Reloader's command-line flags. Set it if you ran Reloader with --auto-reload-all or with custom
+	// annotation names. It requires Reloader in honor.
 	//
 	// +optional
 	Reloader *ReloaderSettings `json:"reloader,omitempty"`
 
-	// sourceKinds lists the kinds of sources whose changes count. The default is Secret and ConfigMap. It does not affect secretsStoreCSI.
+	// sourceKinds lists the kinds of objects whose changes trigger a restart. Defaults to both Secret and ConfigMap. The field does not
+	// affect secretsStoreCSI.
 	//
 	// Example: [ConfigMap]
 	//
@@ -51,44 +54,50 @@ type Discovery struct {
 	// +kubebuilder:validation:items:Enum=Secret;ConfigMap
 	SourceKinds []SourceKind `json:"sourceKinds,omitempty"`
 
-	// dependencySelector narrows the Secrets and ConfigMaps whose changes count, by the labels of the Secret or
-	// ConfigMap. Without it every source that a selected workload consumes counts.
+	// dependencySelector selects the Secrets and ConfigMaps whose changes trigger a restart, by their labels. By default the selector
+	// matches every Secret and ConfigMap that a selected workload uses.
 	//
 	// Example: {matchLabels: {tier: db}}
 	//
 	// +optional
 	DependencySelector *metav1.LabelSelector `json:"dependencySelector,omitempty"`
 
-	// granularity says which changes of a source count. With Source, any change of content counts. With Key, only the keys that the
-	// workload consumes count. A workload names keys by secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of a
-	// mount. envFrom and a volume mounted as a whole consume every key. A source of more than 256 keys always counts as a whole.
+	// granularity controls which changes of a Secret or ConfigMap trigger a restart. With Source, the default, any change of its content
+	// does. With Key, only changes of the keys that the workload uses do. For example, a workload that reads only the key "password" does
+	// not restart when the key "url" changes.
+	//
+	// A workload uses individual keys through secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of a mount. With
+	// envFrom, or a volume that is mounted as a whole, it uses every key. For a Secret or ConfigMap with more than 256 keys, any change
+	// triggers a restart.
 	//
 	// +optional
 	// +kubebuilder:default=Source
 	Granularity Granularity `json:"granularity,omitempty"`
 
-	// generatedSources says whether a source counts whose controller also owns the workload. An operator that generates both usually
-	// reloads the source itself. The default is Follow.
+	// generatedSources controls restarts for a Secret or ConfigMap that has the same controller owner as the workload, for example when a
+	// database operator generates both. Such operators usually reload the configuration themselves. With Follow, the default, KICK restarts
+	// the workload when the object changes. With Ignore, KICK leaves the change to the operator.
 	//
 	// +optional
 	GeneratedSources SourcesMode `json:"generatedSources,omitempty"`
 
-	// secretsStoreCSI says whether a workload restarts when the Secrets Store CSI driver rotates the files of its Pods. Follow also needs
-	// the chart value secretsStoreCSI.enabled. The default is Ignore.
+	// secretsStoreCSI controls whether a workload restarts when the Secrets Store CSI driver rotates the files that its Pods mount. To turn
+	// these restarts on, set Follow and install KICK with the Helm chart value secretsStoreCSI.enabled=true. Defaults to Ignore.
 	//
 	// +optional
 	SecretsStoreCSI SourcesMode `json:"secretsStoreCSI,omitempty"`
 }
 
-// ReloaderSettings are the flags of Reloader that change how it reads annotations.
+// ReloaderSettings holds the equivalents of the Reloader flags that change how annotations are read.
 type ReloaderSettings struct {
-	// autoReloadAll also manages the workloads without annotations, as --auto-reload-all does. A workload opts out with
-	// reloader.stakater.com/auto: "false".
+	// autoReloadAll also manages workloads that have no Reloader annotation, like Reloader's flag --auto-reload-all. A workload can opt out
+	// with the annotation reloader.stakater.com/auto: "false". Defaults to false.
 	//
 	// +optional
 	AutoReloadAll bool `json:"autoReloadAll,omitempty"`
 
-	// annotations maps the usual name of an annotation to the name that replaces it. The usual name then has no effect.
+	// annotations maps the standard name of a Reloader annotation to the custom name that you use instead. KICK then ignores the standard
+	// name.
 	//
 	// Example: {reloader.stakater.com/auto: example.com/auto}
 	//
@@ -102,20 +111,20 @@ type ReloaderSettings struct {
 // +kubebuilder:validation:MaxLength=317
 type AnnotationName string
 
-// Granularity says which changes of a source count.
+// Granularity defines which changes of a Secret or ConfigMap trigger a restart.
 //
 // +kubebuilder:validation:Enum=Source;Key
 type Granularity string
 
 // The granularities.
 const (
-	// GranularitySource: any change of the content of a source counts.
+	// GranularitySource restarts a workload for any change of the content.
 	GranularitySource Granularity = "Source"
-	// GranularityKey: changes of the keys that a workload consumes count.
+	// GranularityKey restarts a workload only for changes of the keys that it uses.
 	GranularityKey Granularity = "Key"
 )
 
-// Tool is another tool that restarts workloads, and is told so by annotations.
+// Tool is another restart tool whose annotations KICK can read.
 //
 // +kubebuilder:validation:Enum=Reloader;Wave
 type Tool string
@@ -126,15 +135,15 @@ const (
 	Wave     Tool = "Wave"
 )
 
-// SourcesMode says whether the changes of some sources count.
+// SourcesMode defines whether changes of a group of sources trigger restarts.
 //
 // +kubebuilder:validation:Enum=Follow;Ignore
 type SourcesMode string
 
 // The modes.
 const (
-	// SourcesFollow restarts workloads for the changes.
+	// SourcesFollow restarts workloads when these sources change.
 	SourcesFollow SourcesMode = "Follow"
-	// SourcesIgnore leaves the changes out, unless another policy of the workload follows them.
+	// SourcesIgnore ignores the changes, unless another policy of the workload sets Follow.
 	SourcesIgnore SourcesMode = "Ignore"
 )

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// Duration is a length of time: numbers with the units w, d, h, m, s and ms, such as 90s, 2h 30m or 1d. Units may be written out, as
-// in 2 hours. A day is 24 hours. More than 100 years count as 100 years.
+// Duration is a length of time, written as numbers with the units w, d, h, m, s and ms, such as 90s, 2h 30m or 1d. You can also spell the
+// units out, as in "2 hours". A day is always 24 hours. Values above 100 years are treated as 100 years.
 //
 // +kubebuilder:validation:Type=string
 // +kubebuilder:validation:MaxLength=32

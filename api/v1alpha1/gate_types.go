@@ -7,76 +7,78 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Gate describes the check that holds a restart back.
+// Gate describes why a restart is waiting. The gate is the series of checks, such as maintenance windows and canaries, that must all allow
+// a restart.
 type Gate struct {
-	// reason is the first check that blocks, also shown by the conditions.
+	// reason identifies the first check that blocks the restart, such as OutsideSchedule. The conditions show the same reason.
 	//
 	// +required
 	Reason string `json:"reason"`
 
-	// message explains the wait.
+	// message is a human-readable explanation of why the restart is waiting.
 	//
 	// +optional
 	Message string `json:"message,omitempty"`
 
-	// requeueAt is the next instant at which the schedules of all policies are open, RFC 3339 in the time zone of the
-	// window that decides it. Absent when the gate does not wait for an instant.
+	// requeueAt is the next time at which the schedules of all policies allow a restart. It is an RFC 3339 timestamp in the time zone of
+	// the window that determines it. The field is absent if the restart is not waiting for a known opening time.
 	//
 	// +optional
 	RequeueAt string `json:"requeueAt,omitempty"`
 
-	// endsAt is when the quiet period or the minimum interval ends, RFC 3339 in UTC. A further change can move it.
+	// endsAt is when the quiet period or the minimum interval ends, as an RFC 3339 timestamp in UTC. Another change can postpone it.
 	//
 	// +optional
 	EndsAt string `json:"endsAt,omitempty"`
 
-	// overridable is true if a restart by hand with an override passes this check.
+	// overridable is true if "kubectl kick restart --override" bypasses this check.
 	//
 	// +optional
 	Overridable bool `json:"overridable,omitempty"`
 
-	// policies names the policies that hold the restart, each with its kind, such as ClusterKickPolicy/freeze. For a limit on
-	// concurrent restarts, the message names the policy.
+	// policies lists the policies that block the restart, as kind/name, such as ClusterKickPolicy/freeze. If a concurrency limit blocks the
+	// restart, the policy is named in message instead.
 	//
 	// +optional
 	// +listType=atomic
 	Policies []string `json:"policies,omitempty"`
 
-	// canary is the workload that the restart waits for, such as deployment/web.
+	// canary is the workload that restarts first and that this restart waits for, such as deployment/web.
 	//
 	// +optional
 	Canary string `json:"canary,omitempty"`
 
-	// canaryUID is the UID of that workload if it is in another namespace. The field canary is then empty, because the readers of this
-	// request may have no access to that namespace.
+	// canaryUID is the UID of the canary if the canary is in another namespace. The field canary is then empty, because users who can read
+	// this request may not have access to that namespace.
 	//
 	// +optional
 	CanaryUID types.UID `json:"canaryUID,omitempty"`
 }
 
-// Proceed is a person's word that one restart of a canary holds no other workload back.
+// Proceed records a user's decision that other workloads should stop waiting for one restart of a canary.
 type Proceed struct {
-	// stamp names the restart, by the stamp of status.currentRollout or else by its startedAt. A later restart counts again.
+	// stamp identifies the canary's restart. Use the value of status.currentRollout.stamp, or of status.currentRollout.startedAt if stamp
+	// is empty. The decision does not apply to later restarts of the canary.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=64
 	Stamp string `json:"stamp"`
 
-	// requestedBy is the name of the user who says so. The webhook refuses any other name.
+	// requestedBy is the Kubernetes user name of the user who made the decision. The webhook rejects any name other than your own.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512
 	RequestedBy string `json:"requestedBy"`
 
-	// override is needed where a ClusterKickPolicy asks for the canary. The user needs the verb override on kickrequests.
+	// override must be true if a ClusterKickPolicy requires the canary. To set it, you need the RBAC verb "override" on kickrequests.
 	//
 	// +optional
 	Override bool `json:"override,omitempty"`
 
-	// clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
-	// clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+	// clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
+	// on clusterkickpolicies. "kubectl kick proceed --override" sets it if a policy requires it and you have that permission.
 	//
 	// +optional
 	ClusterOverride bool `json:"clusterOverride,omitempty"`
@@ -85,30 +87,30 @@ type Proceed struct {
 // ID is the name of the rollout in Proceed.
 func (r *Rollout) ID() string { return cmp.Or(r.Stamp, r.StartedAt.UTC().Format(metav1.RFC3339Micro)) }
 
-// RunningCertificate is the certificate that Pods read from the key tls.crt of a source.
+// RunningCertificate is the TLS certificate that the running Pods read from the key tls.crt of a Secret or ConfigMap.
 type RunningCertificate struct {
-	// kind of the source.
+	// kind is the kind of the object that holds the certificate, such as Secret.
 	//
 	// +required
 	Kind SourceKind `json:"kind"`
 
-	// name of the source.
+	// name is the name of the object that holds the certificate.
 	//
 	// +required
 	Name string `json:"name"`
 
-	// endsAt is the end of the certificate's validity.
+	// endsAt is when the certificate expires.
 	//
 	// +required
 	EndsAt metav1.Time `json:"endsAt"`
 
-	// warnedAt is when KICK found that the certificate may end before the restart runs.
+	// warnedAt is when KICK detected that the certificate may expire before the restart can run.
 	//
 	// +optional
 	WarnedAt *metav1.MicroTime `json:"warnedAt,omitempty"`
 }
 
-// CertificateWarnedAt is when KICK found that the running certificate may end before the restart runs, nil if it has not.
+// CertificateWarnedAt is when KICK found that the running certificate may expire before the restart runs, or nil.
 func (s *KickRequestStatus) CertificateWarnedAt() *metav1.MicroTime {
 	if s.Certificate == nil {
 		return nil

@@ -2,126 +2,130 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// ResultSuperseded is the result of a restart whose stamp gave way to another rollout. All other results are reasons of a request.
+// ResultSuperseded is the result of a restart that another rollout replaced. All other results are reasons of a request.
 const ResultSuperseded = "Superseded"
 
-// RestartRecord describes one restart by KICK.
+// RestartRecord describes one restart that KICK performed.
 type RestartRecord struct {
-	// startedAt is when KICK stamped the Pod template.
+	// startedAt is when KICK triggered the restart by setting the restartedAt annotation, or spec.restartAt of an Argo Rollout.
 	//
 	// +required
 	StartedAt metav1.MicroTime `json:"startedAt"`
 
-	// sources lists the newest four changes that the Pods lacked, without their keys.
+	// sources lists the changes that caused the restart: up to four of the newest changes that the Pods did not have. Changed keys are not
+	// listed.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=4
 	Sources []SourceChange `json:"sources,omitempty"`
 
-	// sourcesOmitted counts the changes beyond those listed.
+	// sourcesOmitted is the number of additional changes that are not listed in sources.
 	//
 	// +optional
 	SourcesOmitted int32 `json:"sourcesOmitted,omitempty"`
 
-	// manual says who asked for the restart, and why. Its override is true only if KICK honored the override.
+	// manual records who requested the restart and why, if it was a manual restart. manual.override is true only if KICK honored the
+	// override.
 	//
 	// +optional
 	Manual *ManualRestart `json:"manual,omitempty"`
 
-	// alsoAsked lists the earlier restarts by hand that this restart served too, oldest first. Long reasons are cut.
+	// alsoAsked lists earlier requests for a manual restart that this restart also fulfilled, oldest first. Long reasons are truncated.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=10
 	AlsoAsked []ManualRestart `json:"alsoAsked,omitempty"`
 
-	// expiry is set if schedule.expiry let the restart pass closed windows.
+	// expiry is set if the restart bypassed closed windows because a certificate was about to expire. See schedule.expiry of the policy.
 	//
 	// +optional
 	Expiry *ExpiryPassage `json:"expiry,omitempty"`
 
-	// proceeded lists up to four canaries that count as passed by a person's word: those that this restart followed, or its own workload.
+	// proceeded lists up to four canaries that a user marked as passed with "kubectl kick proceed". Each entry is either a canary that this
+	// restart waited for, or this workload itself.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=4
 	Proceeded []CanaryPassage `json:"proceeded,omitempty"`
 
-	// replacedRestartAt is the time for which somebody had scheduled a restart of the Argo Rollout. KICK has overwritten that value of
-	// spec.restartAt, so the scheduled restart does not happen.
+	// replacedRestartAt is the future time that spec.restartAt of the Argo Rollout held before KICK overwrote it. The restart that was
+	// scheduled for that time no longer happens.
 	//
 	// +optional
 	ReplacedRestartAt string `json:"replacedRestartAt,omitempty"`
 
-	// waited says what held the restart back.
+	// waited records why the restart had to wait, and since when.
 	//
 	// +optional
 	Waited *Wait `json:"waited,omitempty"`
 
-	// endedAt is when the restart got its result.
+	// endedAt is when the restart finished with its result.
 	//
 	// +optional
 	EndedAt *metav1.MicroTime `json:"endedAt,omitempty"`
 
-	// result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
-	// It is empty while the restart is under way.
+	// result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved. It
+	// is empty while the restart is in progress.
 	//
 	// +optional
 	Result string `json:"result,omitempty"`
 
-	// served is true if a Pod was available when the restart succeeded. The rollout of a workload without Pods proves nothing.
+	// served is true if at least one Pod was available when the restart succeeded. A restart without Pods does not show that the new
+	// content works.
 	//
 	// +optional
 	Served bool `json:"served,omitempty"`
 
-	// failure is the beginning of the message with which the request failed. It stays if the restart succeeds after all.
+	// failure is the beginning of the failure message. It is kept even if the restart succeeds later.
 	//
 	// +optional
 	Failure string `json:"failure,omitempty"`
 }
 
-// ExpiryPassage says which windows a restart passed for the sake of a certificate.
+// ExpiryPassage records that a restart bypassed closed windows because a certificate was about to expire.
 type ExpiryPassage struct {
-	// policies names up to four policies whose windows were closed, each with its kind.
+	// policies lists up to four policies whose windows were closed, as kind/name, such as KickPolicy/nights.
 	//
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=4
 	Policies []string `json:"policies"`
 
-	// certificate is the certificate that the Pods ran on.
+	// certificate is the expiring certificate that the Pods were using.
 	//
 	// +required
 	Certificate RunningCertificate `json:"certificate"`
 }
 
-// CanaryPassage says who let workloads go on without the success of their canary.
+// CanaryPassage records who allowed workloads to restart although their canary had not succeeded.
 type CanaryPassage struct {
-	// canary is the workload, such as deployment/web. A canary of another namespace is not named.
+	// canary is the canary workload, such as deployment/web. If the canary is in another namespace, its name is not shown.
 	//
 	// +required
 	Canary string `json:"canary"`
 
-	// requestedBy is the name of the user.
+	// requestedBy is the name of the user who allowed the restarts.
 	//
 	// +required
 	RequestedBy string `json:"requestedBy"`
 
-	// override is true if the user gave an override.
+	// override is true if the user set an override, for example with "kubectl kick proceed --override".
 	//
 	// +optional
 	Override bool `json:"override,omitempty"`
 }
 
-// Wait says what held a restart back, other than the quiet period.
+// Wait records why a restart had to wait. The quiet period is not recorded.
 type Wait struct {
-	// since is when the first wait began.
+	// since is when the restart first had to wait.
 	//
 	// +required
 	Since metav1.MicroTime `json:"since"`
 
-	// reasons lists each reason to wait once, in the order of their first appearance.
+	// reasons lists each reason for waiting once, such as OutsideSchedule, in the order in which the reasons first appeared.
 	//
 	// +required
 	// +listType=atomic

@@ -6,23 +6,23 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// SourceRecord lets KICK detect and date a change of one source. A ledger stores each record as a JSON string. Otherwise the API
-// server would spend most of each write on checking and tracking the fields of all records.
+// SourceRecord is what KICK stores about one Secret or ConfigMap, to detect whether and when its content changed. Each record is stored as
+// a JSON string, so that the API server does not have to validate and track every field on each write.
 //
 // +kubebuilder:validation:Type=string
 type SourceRecord struct {
-	// kind of the source.
+	// kind is Secret or ConfigMap.
 	//
 	// +required
 	// +kubebuilder:validation:Enum=Secret;ConfigMap
 	Kind SourceKind `json:"kind"`
 
-	// name of the source.
+	// name is the name of the source.
 	//
 	// +required
 	Name string `json:"name"`
 
-	// resourceVersion last seen. A source still at this version is not read again.
+	// resourceVersion is the version that KICK last read. KICK does not read the source again while it has this version.
 	//
 	// +required
 	ResourceVersion string `json:"resourceVersion"`
@@ -32,27 +32,27 @@ type SourceRecord struct {
 	// +required
 	ChangedAt metav1.MicroTime `json:"changedAt"`
 
-	// lastWrite is the last write the API server had dated when the record was made, in whole seconds.
+	// lastWrite is the API server's timestamp of the last write when the record was made, in whole seconds.
 	//
 	// +required
 	LastWrite metav1.Time `json:"lastWrite"`
 
-	// createdAt is the creation time of the source when KICK first saw it. Records from older releases lack the field.
+	// createdAt is the creation timestamp that the source had when KICK first read it. Records from older releases lack the field.
 	//
 	// +optional
 	CreatedAt metav1.Time `json:"createdAt,omitzero"`
 
-	// fingerprint is the keyed digest of the content. It is of no use without the key, which lives in a Secret.
+	// fingerprint is a keyed hash of the content. It reveals nothing without the fingerprint key, which is stored in a Secret.
 	//
 	// +required
 	Fingerprint []byte `json:"fingerprint"`
 
-	// keyID names the key of the fingerprint. KICK replaces a record made under another key, without a restart.
+	// keyID identifies the fingerprint key. KICK replaces a record that was made with another key, without restarting workloads.
 	//
 	// +required
 	KeyID string `json:"keyID"`
 
-	// encoding is the version of the format in which the content was digested. KICK treats another version like another keyID.
+	// encoding is the version of the format in which the content was hashed. KICK handles a different version like a different keyID.
 	//
 	// +required
 	Encoding int32 `json:"encoding"`
@@ -69,34 +69,34 @@ type SourceRecord struct {
 	// +optional
 	KeysOmitted bool `json:"keysOmitted,omitempty"`
 
-	// pending is true until every consumer of the change has its request. Pending changes are delivered again
-	// after a crash.
+	// pending is true until every workload that uses the changed source has a KickRequest. After a crash, KICK processes pending changes
+	// again.
 	//
 	// +optional
 	Pending bool `json:"pending,omitempty"`
 
-	// earlier are the last contents before the present one, oldest first.
+	// earlier lists the most recent previous versions of the content, oldest first.
 	//
 	// +optional
 	// +listType=atomic
 	Earlier []RecordedSpan `json:"earlier,omitempty"`
 
-	// emptied is true while a Secret that had content has none.
+	// emptied is true while a Secret that used to have content is empty.
 	//
 	// +optional
 	Emptied bool `json:"emptied,omitempty"`
 
-	// firstSight is the date that KICK gave the content at its first read. Records from older releases lack the field.
+	// firstSight is the timestamp that KICK assigned to the content at its first read. Records from older releases lack the field.
 	//
 	// +optional
 	FirstSight metav1.Time `json:"firstSight,omitzero"`
 
-	// witnessed is true if KICK saw the source being created, and did not merely find it.
+	// witnessed is true if KICK saw the source being created, and false if the source already existed.
 	//
 	// +optional
 	Witnessed bool `json:"witnessed,omitempty"`
 
-	// gaps are the times in which a Secret had no keys. Only older releases write them, and keep the digests of the last content.
+	// gaps lists the periods in which a Secret had no keys. Only older releases write gaps, and keep the digests of the last content.
 	//
 	// +optional
 	// +listType=atomic
@@ -107,7 +107,7 @@ type SourceRecord struct {
 	// +optional
 	ContentAt metav1.MicroTime `json:"contentAt,omitzero"`
 
-	// certificates are the last values of the key tls.crt, each from its arrival until the end of its validity.
+	// certificates lists the most recent values of the key tls.crt, each with the time from when it was written until it expires.
 	//
 	// +optional
 	// +listType=atomic
@@ -118,25 +118,25 @@ type SourceRecord struct {
 	// +optional
 	Immutable bool `json:"immutable,omitempty"`
 
-	// reborn is true once an immutable source has been replaced under its name. Kubelets may keep serving the former content.
+	// reborn is true once an immutable source has been deleted and recreated with the same name. Kubelets may keep serving the old content.
 	//
 	// +optional
 	Reborn bool `json:"reborn,omitempty"`
 }
 
-// RecordedSpan is a span of time in the record of a source.
+// RecordedSpan is a period of time in the record of a source.
 type RecordedSpan struct {
-	// from is its start.
+	// from is the start of the period.
 	//
 	// +required
 	From metav1.MicroTime `json:"from"`
 
-	// until is its end, if it has one.
+	// until is the end of the period, if it has one.
 	//
 	// +optional
 	Until metav1.MicroTime `json:"until,omitzero"`
 
-	// digest of the content or value in that time, keyed like the fingerprint.
+	// digest is a keyed hash of the content or value during the period.
 	//
 	// +optional
 	Digest []byte `json:"digest,omitempty"`
@@ -170,12 +170,13 @@ func (r *SourceRecord) UnmarshalJSON(data []byte) error {
 
 // KeyRecord is the record of one key of a source.
 type KeyRecord struct {
-	// name of the key. The empty name stands for all keys that may have been removed while the source had too many keys to record.
+	// name is the name of the key. An empty name stands for all keys that may have been removed while the source had too many keys to
+	// record.
 	//
 	// +required
 	Name string `json:"name"`
 
-	// digest of the value, keyed like the fingerprint and cut to 8 bytes. Absent for a key that was removed.
+	// digest is a keyed hash of the value, truncated to 8 bytes. It is absent for a key that was removed.
 	//
 	// +optional
 	Digest []byte `json:"digest,omitempty"`
@@ -190,15 +191,16 @@ type KeyRecord struct {
 	// +optional
 	Added bool `json:"added,omitempty"`
 
-	// earlier are the last values before the present one, oldest first.
+	// earlier lists the most recent previous values, oldest first.
 	//
 	// +optional
 	// +listType=atomic
 	Earlier []RecordedSpan `json:"earlier,omitempty"`
 }
 
-// KickLedger holds the records of the sources of one namespace. Ledgers live in KICK's own namespace. Do not edit them. If a
-// ledger is deleted, KICK records its sources again and restarts no fresh workload.
+// KickLedger is KICK's internal record of the Secrets and ConfigMaps of one namespace. It holds keyed hashes and timestamps, and no
+// values. Ledgers are stored in the namespace that KICK runs in. Do not edit them. If you delete a ledger, KICK reads the Secrets and
+// ConfigMaps again, and does not restart workloads that are up to date according to their timestamps.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:printcolumn:name="Source Namespace",type=string,JSONPath=`.sourceNamespace`
@@ -208,13 +210,13 @@ type KickLedger struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// sourceNamespace is the namespace of the recorded sources.
+	// sourceNamespace is the namespace of the recorded Secrets and ConfigMaps.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	SourceNamespace string `json:"sourceNamespace"`
 
-	// records, one per source.
+	// records holds one record for each Secret or ConfigMap.
 	//
 	// +optional
 	// +listType=atomic

@@ -23,19 +23,19 @@ const (
 	NotificationHeadersKey = "headers"
 )
 
-// NotificationEvent is an occasion for a message.
+// NotificationEvent is an event that KICK can send a notification about.
 //
 // +kubebuilder:validation:Enum=WaitingTooLong;Succeeded;Failed
 type NotificationEvent string
 
 // The events of a KickNotification.
 const (
-	// NotifyWaitingTooLong: a request has been open for spec.waitingThreshold, or the certificate of its Pods ends before the
-	// schedule opens. KICK reports each once.
+	// NotifyWaitingTooLong is sent when a KickRequest has been open for spec.waitingThreshold, or when the Pods' certificate expires before
+	// the next window opens. KICK reports each case once.
 	NotifyWaitingTooLong NotificationEvent = "WaitingTooLong"
-	// NotifySucceeded: a request ended in phase Succeeded.
+	// NotifySucceeded is sent when a KickRequest reaches the phase Succeeded.
 	NotifySucceeded NotificationEvent = "Succeeded"
-	// NotifyFailed: a request ended in phase Failed.
+	// NotifyFailed is sent when a KickRequest reaches the phase Failed.
 	NotifyFailed NotificationEvent = "Failed"
 )
 
@@ -46,17 +46,19 @@ type NotificationFormat string
 
 // The formats of a KickNotification.
 const (
-	// FormatJSON is an object with the fields that docs/notifications.md lists.
+	// FormatJSON is a JSON object that describes the event and the restart.
 	FormatJSON NotificationFormat = "JSON"
-	// FormatCloudEvents is a CloudEvent 1.0 in structured mode. Its data is the object of the format JSON.
+	// FormatCloudEvents is a CloudEvent 1.0 in structured mode. Its data is the same object as in the JSON format.
 	FormatCloudEvents NotificationFormat = "CloudEvents"
-	// FormatSlack is an object with the single field text, for incoming webhooks of Slack and compatible tools.
+	// FormatSlack is a JSON object with the single field "text", for incoming webhooks of Slack and compatible tools.
 	FormatSlack NotificationFormat = "Slack"
 )
 
-// KickNotificationSpec selects the events to report and names the receiver.
+// KickNotificationSpec defines which events to report and where to send them.
 type KickNotificationSpec struct {
-	// events lists the events to report, for all requests of the namespace.
+	// events lists the events to report, for all KickRequests in the namespace. Succeeded and Failed report the result of a restart.
+	// WaitingTooLong reports a request that has been open for waitingThreshold, or whose Pods use a certificate that expires before the
+	// next window opens.
 	//
 	// +required
 	// +listType=set
@@ -64,7 +66,7 @@ type KickNotificationSpec struct {
 	// +kubebuilder:validation:MaxItems=3
 	Events []NotificationEvent `json:"events"`
 
-	// waitingThreshold is how long a request may be open before KICK reports WaitingTooLong. The minimum is 1m.
+	// waitingThreshold is how long a KickRequest may be open before KICK reports WaitingTooLong. Defaults to 1h, and must be at least 1m.
 	//
 	// Example: 30m
 	//
@@ -73,23 +75,26 @@ type KickNotificationSpec struct {
 	// +kubebuilder:validation:XValidation:rule="!self.matches('^ *(?i:0+ *[a-z]*|0[.][0-9]+ *m[a-z]*|[0-5]?[0-9]([.][0-9]+)? *s[a-z]*|[0-9]{1,4} *ms) *$')",message="waitingThreshold must be at least 1m"
 	WaitingThreshold *Duration `json:"waitingThreshold,omitempty"`
 
-	// format of the messages: JSON, CloudEvents or Slack.
+	// format is the format of the message body: JSON, CloudEvents (1.0, structured mode) or Slack (for incoming webhooks of Slack and
+	// compatible tools). Defaults to JSON.
 	//
 	// +optional
 	// +kubebuilder:default=JSON
 	Format NotificationFormat `json:"format,omitempty"`
 
-	// secretRef names a Secret in the same namespace. Its key url holds the address of the receiver. Its optional key headers holds
-	// one "Name: value" per line. The Secret needs the label kick.dev/notification: "true", unless KICK's administrator permits it
-	// otherwise. The administrator also has to permit the host.
+	// secretRef refers to a Secret in the same namespace that holds the receiver's address in the key "url". The optional key "headers"
+	// holds HTTP headers, one "Name: value" per line.
+	//
+	// The Secret must have the label kick.dev/notification: "true", unless your KICK administrator has allowed the Secret in another way.
+	// The host of the URL must be allowed by the Helm chart value notifications.allowedHosts.
 	//
 	// +required
 	SecretRef NotificationSecret `json:"secretRef"`
 }
 
-// NotificationSecret names a Secret in the namespace of the notification.
+// NotificationSecret refers to a Secret in the namespace of the KickNotification.
 type NotificationSecret struct {
-	// name of the Secret.
+	// name is the name of the Secret.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
@@ -97,26 +102,26 @@ type NotificationSecret struct {
 	Name string `json:"name"`
 }
 
-// KickNotificationStatus reports whether messages get through.
+// KickNotificationStatus reports whether messages are being delivered.
 type KickNotificationStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// conditions always holds Ready, Reconciling and Stalled. They show no content of the Secret.
+	// conditions always contains Ready, Reconciling and Stalled. The conditions never show the content of the Secret.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// pause is set while the receiver has asked KICK to send nothing.
+	// pause is set while KICK is not sending messages because the receiver asked it to stop.
 	//
 	// +optional
 	Pause *NotificationPause `json:"pause,omitempty"`
 
-	// lastTest is the result of the latest test message.
+	// lastTest is the result of the latest test message. You can send one with "kubectl kick test-notification".
 	//
 	// +optional
 	LastTest *NotificationTest `json:"lastTest,omitempty"`
@@ -124,44 +129,44 @@ type KickNotificationStatus struct {
 
 // NotificationTest is the result of a test message.
 type NotificationTest struct {
-	// id is the value of the annotation kick.dev/test-message that asked for the test.
+	// id is the value of the annotation kick.dev/test-message that requested the test.
 	//
 	// +required
 	ID string `json:"id"`
 
-	// time is when KICK made the test.
+	// time is when KICK ran the test.
 	//
 	// +required
 	Time metav1.Time `json:"time"`
 
-	// delivered is true if the receiver took the message.
+	// delivered is true if the receiver accepted the message.
 	//
 	// +required
 	Delivered bool `json:"delivered"`
 
-	// failure says why the message was not delivered.
+	// failure explains why the message was not delivered.
 	//
 	// +optional
 	Failure string `json:"failure,omitempty"`
 }
 
-// NotificationPause is a pause that a receiver has asked for.
+// NotificationPause describes a pause in delivery that the receiver requested.
 type NotificationPause struct {
-	// until is when KICK sends the next message. It is absent if the receiver is gone. KICK then sends nothing until the notification
-	// or the content of its Secret changes.
+	// until is when KICK resumes sending. It is absent if the receiver reported that it no longer exists. KICK then sends nothing until you
+	// change the KickNotification or the content of its Secret.
 	//
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`
 
-	// secretVersion is the resourceVersion of the Secret that named the receiver. After a restart of KICK the pause holds for
-	// this version alone.
+	// secretVersion is the resourceVersion of the Secret that held the receiver's URL. After KICK itself restarts, the pause continues only
+	// if the Secret still has this version.
 	//
 	// +required
 	SecretVersion string `json:"secretVersion"`
 }
 
-// KickNotification sends a message when a restart in its namespace waits too long, succeeds or fails. KICK sends each message at
-// least once. A repeated message keeps its id.
+// KickNotification sends a message to a webhook URL, such as a Slack channel's, when a restart in its namespace waits too long, succeeds
+// or fails. Delivery is at least once. A repeated message has the same id, so that the receiver can drop duplicates.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -177,12 +182,12 @@ type KickNotification struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// spec selects the events to report and names the receiver.
+	// spec defines which events to report and where to send them.
 	//
 	// +required
 	Spec KickNotificationSpec `json:"spec"`
 
-	// status is written by KICK alone.
+	// status reports whether messages are being delivered. Only KICK writes it.
 	//
 	// +optional
 	Status KickNotificationStatus `json:"status,omitzero"`

@@ -4,108 +4,116 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// KickPolicySpec says which workloads of the policy's namespace KICK manages.
+// KickPolicySpec defines which workloads in the policy's namespace KICK manages, and when they may restart.
 type KickPolicySpec struct {
-	// suspend holds back every restart of this policy. KICK still records changes. Requests wait in phase WaitingForGate with reason
-	// PolicySuspended, and continue as soon as suspend is false.
+	// suspend pauses the restarts of this policy. KICK still records changes. KickRequests wait with the reason PolicySuspended, and
+	// continue when you set suspend to false. If another, active policy manages the same workload, that policy can still restart it.
+	// Defaults to false.
 	//
 	// +optional
 	// +kubebuilder:default=false
 	Suspend bool `json:"suspend,omitempty"`
 
-	// dryRun shows which workloads KICK would restart, and restarts none. The request of a stale workload waits in phase
-	// WaitingForGate with reason DryRun, and continues as soon as dryRun is false. If a policy that is neither suspended nor dry
-	// selects the same workload, that policy decides. The guard of a dry policy only warns.
+	// dryRun shows which workloads KICK would restart, without restarting them. The KickRequest of a workload that needs a restart waits
+	// with the reason DryRun, and continues when you set dryRun to false. Defaults to false.
+	//
+	// If an active policy (neither suspended nor in dry-run mode) selects the same workload, the active policy decides. A policy in dry-run
+	// mode only warns about "kubectl rollout restart", even with guard: Enforce.
 	//
 	// +optional
 	// +kubebuilder:default=false
 	DryRun bool `json:"dryRun,omitempty"`
 
-	// discovery selects the workloads to manage and the sources whose changes count.
+	// discovery selects the workloads that KICK manages, and their sources: the Secrets and ConfigMaps whose changes trigger a restart.
 	//
 	// +required
 	Discovery Discovery `json:"discovery"`
 
-	// adoption says how KICK takes the running Pods when it first meets a workload or a source. Restart restarts the workload unless its
-	// Pods provably have the content. Trust assumes that they have the content that KICK finds at its first read of a source, and acts
-	// on every change of that content, including those during KICK's downtime.
-	// Trust applies if every policy that manages the workload says so. The default is Restart.
+	// adoption controls what KICK assumes about Pods that were already running when KICK first sees a workload or a source (a Secret or
+	// ConfigMap), for example when you create the policy. With Restart, the default, KICK restarts the workload unless timestamps show that
+	// its Pods are up to date.
+	//
+	// With Trust, KICK assumes that the Pods have the content that it finds at its first read of a source. Every later change still
+	// triggers a restart, including changes made while KICK is down. Trust applies only if every policy that manages the workload sets it.
 	//
 	// +optional
 	Adoption AdoptionMode `json:"adoption,omitempty"`
 
-	// schedule says when restarts may run. Without windows they may run at any time.
+	// schedule limits restarts to maintenance windows, or forbids them during a freeze. By default this policy allows restarts at any time.
 	//
 	// +optional
 	Schedule Schedule `json:"schedule,omitzero"`
 
-	// gitOps makes restarts wait for the tool that deploys the workload.
+	// gitOps makes restarts wait for Argo CD or Flux. By default restarts wait for neither tool.
 	//
 	// +optional
 	// +kubebuilder:default={}
 	GitOps GitOps `json:"gitOps,omitzero"`
 
-	// restart sets the pace of restarts.
+	// restart controls the timing and order of restarts.
 	//
 	// +optional
 	// +kubebuilder:default={}
 	Restart Restart `json:"restart,omitzero"`
 
-	// guard applies when somebody other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the Pod template of a
-	// selected workload. Enforce refuses the write and explains how to ask KICK for a restart. Redirect takes the annotation out of the
-	// write, and KICK restarts the workload in the writer's name when its policies permit. Warn allows the write with a warning. Off
-	// allows the write. Every mode allows removing the annotation, and returning to the value of an existing revision (kubectl rollout
-	// undo). In YAML, "Off" needs its quotes.
+	// guard controls what the restart webhook does when anyone other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the
+	// Pod template of a selected workload, as "kubectl rollout restart" does.
+	//
+	// Enforce, the default, denies the update and explains how to request the restart from KICK. Redirect removes the new annotation from
+	// the update, and KICK restarts the workload on the user's behalf when the policies allow it. Warn allows the update with a warning.
+	// "Off" allows it silently (write the quotes in YAML).
+	//
+	// In every mode you can remove the annotation, or return to the value of an existing revision with "kubectl rollout undo".
 	//
 	// +optional
 	// +kubebuilder:default=Enforce
 	Guard GuardMode `json:"guard,omitempty"`
 }
 
-// AdoptionMode says how KICK takes Pods that ran before it met them.
+// AdoptionMode defines what KICK assumes about Pods that were already running when KICK first saw them.
 //
 // +kubebuilder:validation:Enum=Restart;Trust
 type AdoptionMode string
 
 // The modes of adoption.
 const (
-	// AdoptionRestart restarts Pods that may be stale.
+	// AdoptionRestart restarts the workload if its Pods may have old content.
 	AdoptionRestart AdoptionMode = "Restart"
-	// AdoptionTrust takes them as fresh.
+	// AdoptionTrust assumes that the Pods are up to date.
 	AdoptionTrust AdoptionMode = "Trust"
 )
 
-// GuardMode says how the webhook answers when somebody other than KICK restarts a managed workload.
+// GuardMode defines what the restart webhook does when anyone other than KICK restarts a managed workload.
 //
 // +kubebuilder:validation:Enum=Enforce;Redirect;Warn;Off
 type GuardMode string
 
 // The modes of the guard.
 const (
-	// GuardEnforce refuses the restart.
+	// GuardEnforce denies the restart.
 	GuardEnforce GuardMode = "Enforce"
-	// GuardRedirect hands the restart to KICK.
+	// GuardRedirect turns the restart into a manual restart, which KICK runs when the policies allow it.
 	GuardRedirect GuardMode = "Redirect"
 	// GuardWarn allows the restart with a warning.
 	GuardWarn GuardMode = "Warn"
-	// GuardOff allows the restart.
+	// GuardOff allows the restart without a warning.
 	GuardOff GuardMode = "Off"
 )
 
-// BudgetMode says whether restarts wait for PodDisruptionBudgets.
+// BudgetMode defines whether restarts wait for PodDisruptionBudgets.
 //
 // +kubebuilder:validation:Enum=Respect;Ignore
 type BudgetMode string
 
 // The modes.
 const (
-	// BudgetsRespect waits for room.
+	// BudgetsRespect waits while a budget allows no disruptions because Pods are missing or not ready.
 	BudgetsRespect BudgetMode = "Respect"
-	// BudgetsIgnore restarts regardless, unless another policy of the workload respects budgets.
+	// BudgetsIgnore does not check budgets, unless another policy of the workload uses Respect.
 	BudgetsIgnore BudgetMode = "Ignore"
 )
 
-// HelmMode says whether restarts wait for Helm.
+// HelmMode defines whether restarts wait for Helm.
 //
 // +kubebuilder:validation:Enum=Wait;Ignore
 type HelmMode string
@@ -114,61 +122,63 @@ type HelmMode string
 const (
 	// HelmWait waits until Helm has applied the manifests of the release.
 	HelmWait HelmMode = "Wait"
-	// HelmIgnore restarts regardless, unless another policy of the workload waits for Helm.
+	// HelmIgnore does not wait for Helm, unless another policy of the workload uses Wait.
 	HelmIgnore HelmMode = "Ignore"
 )
 
-// DowntimeMode says whether a restart by eviction may leave no Pod that serves.
+// DowntimeMode defines whether KICK may restart an Argo Rollout if no Pod would be available during the restart.
 //
 // +kubebuilder:validation:Enum=Refuse;Accept
 type DowntimeMode string
 
 // The modes.
 const (
-	// DowntimeRefuse holds such a restart back.
+	// DowntimeRefuse blocks a restart that would cause downtime.
 	DowntimeRefuse DowntimeMode = "Refuse"
-	// DowntimeAccept lets it run.
+	// DowntimeAccept allows a restart that causes downtime.
 	DowntimeAccept DowntimeMode = "Accept"
 )
 
-// GitOps says whether restarts wait for Argo CD or Flux.
+// GitOps defines whether restarts wait for Argo CD or Flux.
 type GitOps struct {
-	// provider is the tool that deploys the workloads. With ArgoCD or Flux, each workload has to belong to exactly one object of that
-	// tool. Auto accepts either tool. A workload without such an owner waits. None turns the check off.
+	// provider is the GitOps tool that deploys the workloads. With ArgoCD, each workload must belong to exactly one Application. With Flux,
+	// it must belong to exactly one Kustomization or HelmRelease. Auto accepts either tool. This object is the workload's owner, and the
+	// restart of a workload without an owner waits. None, the default, turns the GitOps checks off.
 	//
 	// +optional
 	// +kubebuilder:default=None
 	Provider GitOpsProvider `json:"provider,omitempty"`
 
-	// requireReconciled makes restarts wait until the owner is in sync. With false, KICK ignores the sync state. The sync windows of
-	// an Argo CD project still apply.
+	// requireReconciled makes restarts wait until the Application, Kustomization or HelmRelease that owns the workload is in sync. If you
+	// set it to false, KICK ignores the sync status, but the sync windows of an Argo CD project still apply. Defaults to true.
 	//
 	// +optional
 	// +kubebuilder:default=true
 	RequireReconciled *bool `json:"requireReconciled,omitempty"`
 }
 
-// GitOpsProvider names a tool that deploys workloads.
+// GitOpsProvider is a GitOps tool that deploys workloads.
 //
 // +kubebuilder:validation:Enum=None;Auto;ArgoCD;Flux
 type GitOpsProvider string
 
 // The providers.
 const (
-	// ProviderNone: restarts wait for no tool.
+	// ProviderNone turns the GitOps checks off.
 	ProviderNone GitOpsProvider = "None"
-	// ProviderAuto: restarts wait for the tool that owns the workload.
+	// ProviderAuto requires that either Argo CD or Flux owns the workload.
 	ProviderAuto GitOpsProvider = "Auto"
-	// ProviderArgoCD: an Argo CD Application has to own the workload.
+	// ProviderArgoCD requires that an Argo CD Application owns the workload.
 	ProviderArgoCD GitOpsProvider = "ArgoCD"
-	// ProviderFlux: a Flux Kustomization or HelmRelease has to own the workload.
+	// ProviderFlux requires that a Flux Kustomization or HelmRelease owns the workload.
 	ProviderFlux GitOpsProvider = "Flux"
 )
 
-// Restart sets the pace of restarts.
+// Restart controls the timing and order of restarts.
 type Restart struct {
-	// quietPeriod is how long KICK waits after the last change, so that related changes lead to one restart. With 0s KICK acts at
-	// once. New Pods may then start before their kubelet has seen the change, and run with the old content.
+	// quietPeriod is how long KICK waits after the most recent change before it restarts a workload, so that related changes cause only one
+	// restart. Defaults to 5s. With 0s KICK restarts immediately, and new Pods may get the old content if their kubelet has not yet seen
+	// the change.
 	//
 	// Example: 30s
 	//
@@ -176,7 +186,8 @@ type Restart struct {
 	// +kubebuilder:default="5s"
 	QuietPeriod *Duration `json:"quietPeriod,omitempty"`
 
-	// maxQuiet caps the wait for a quiet period. It counts from the first change.
+	// maxQuiet is the longest time that KICK waits for a quiet period while changes keep arriving, counted from the first change. Defaults
+	// to 60s.
 	//
 	// Example: 5m
 	//
@@ -184,9 +195,10 @@ type Restart struct {
 	// +kubebuilder:default="60s"
 	MaxQuiet *Duration `json:"maxQuiet,omitempty"`
 
-	// minInterval is the shortest time between two restarts of one workload. For a source that keeps changing more often than this, it
-	// doubles with each restart, up to ten times its value and at most an hour. Other changes do not wait for the longer interval.
-	// 0s sets no limit.
+	// minInterval is the minimum time between two restarts of the same workload. Defaults to 30s. Set 0s to turn the limit off.
+	//
+	// If a Secret or ConfigMap keeps changing more often than this, the interval doubles with each restart, up to ten times minInterval and
+	// at most one hour. The longer interval does not delay restarts for other Secrets and ConfigMaps.
 	//
 	// Example: 2m
 	//
@@ -194,8 +206,9 @@ type Restart struct {
 	// +kubebuilder:default="30s"
 	MinInterval *Duration `json:"minInterval,omitempty"`
 
-	// maxConcurrent is how many workloads of the policy may restart at the same time. A restart counts from its stamp until its
-	// last old Pod is gone. By default only the limit of the whole cluster applies (--max-concurrent-restarts).
+	// maxConcurrent is the maximum number of this policy's workloads that restart at the same time. A restart counts from when KICK
+	// triggers it until the last old Pod is gone. By default only the cluster-wide limit applies, which is the Helm chart value
+	// maxConcurrentRestarts.
 	//
 	// Example: 5
 	//
@@ -204,9 +217,11 @@ type Restart struct {
 	// +kubebuilder:validation:Maximum=2147483647
 	MaxConcurrent *int32 `json:"maxConcurrent,omitempty"`
 
-	// canary is how many of the workloads that a change concerns restart first. The others follow when those have succeeded, and wait
-	// if one fails. The label kick.dev/canary: "true" puts a workload first. Otherwise KICK prefers Deployments with a rolling update,
-	// and then workloads with few Pods. By default all workloads restart at once.
+	// canary is the number of workloads that restart first when a change affects several workloads. The other workloads restart after these
+	// canaries have succeeded, and keep their old Pods if a canary fails. By default there are no canaries.
+	//
+	// To choose a canary yourself, give the workload the label kick.dev/canary: "true". Otherwise KICK prefers Deployments with a rolling
+	// update, and then workloads with fewer Pods.
 	//
 	// Example: 1
 	//
@@ -215,8 +230,8 @@ type Restart struct {
 	// +kubebuilder:validation:Maximum=2147483647
 	Canary int32 `json:"canary,omitempty"`
 
-	// canarySoak is how long the new Pods of a canary have to stay ready, without a container restart, before the other workloads follow.
-	// With 0s they follow as soon as the canary's rollout is complete.
+	// canarySoak is the soak time: how long the new Pods of a canary must stay ready, without a container restart, before the other
+	// workloads restart. Defaults to 15s. With 0s the other workloads restart as soon as the canary's rollout is complete.
 	//
 	// Example: 2m
 	//
@@ -224,9 +239,9 @@ type Restart struct {
 	// +kubebuilder:default="15s"
 	CanarySoak *Duration `json:"canarySoak,omitempty"`
 
-	// sharedSources names the Secrets and ConfigMaps that are copied between the namespaces of a ClusterKickPolicy. Copies with equal
-	// content count as one change, and its canaries are chosen among all those namespaces. The field needs canary. A KickPolicy cannot
-	// have it.
+	// sharedSources lists Secrets and ConfigMaps that are copied to several namespaces, such as a CA bundle. KICK treats copies with the
+	// same content as one change, and chooses its canaries from all namespaces of the policy. By default each namespace has its own
+	// canaries. The field requires canary, and is valid only in a ClusterKickPolicy.
 	//
 	// Example: [configmap/ca-bundle, secret/registry]
 	//
@@ -236,35 +251,39 @@ type Restart struct {
 	// +kubebuilder:validation:items:MaxLength=270
 	SharedSources []string `json:"sharedSources,omitempty"`
 
-	// canaryNamespaces selects, by their labels, the namespaces that supply the canaries of sharedSources. Workloads in other namespaces
-	// can then neither block a change nor pass it for the rest. By default every namespace of the policy can supply a canary.
+	// canaryNamespaces selects, by their labels, the namespaces from which KICK chooses the canaries for sharedSources. A workload in
+	// another namespace then cannot block or approve a change for the other namespaces. By default a canary can be in any namespace of the
+	// policy.
 	//
 	// Example: {matchLabels: {stage: staging}}
 	//
 	// +optional
 	CanaryNamespaces *metav1.LabelSelector `json:"canaryNamespaces,omitempty"`
 
-	// disruptionBudgets says whether restarts respect the PodDisruptionBudgets of their Pods. With Respect, the default, a restart waits
-	// while a budget has no room because Pods are missing, and the workloads of one budget restart one at a time.
+	// disruptionBudgets controls whether restarts wait for the PodDisruptionBudgets that select the workload's Pods. With Respect, the
+	// default, a restart waits while a budget allows no disruptions because Pods are missing or not ready, and workloads that share a
+	// budget restart one at a time. Ignore turns these checks off, if every policy of the workload sets it.
 	//
 	// +optional
 	DisruptionBudgets BudgetMode `json:"disruptionBudgets,omitempty"`
 
-	// helm says whether restarts wait for Helm. With Wait, the default, a restart waits until Helm has applied the manifests of the
-	// release that owns the workload. A change that belongs to a failed upgrade restarts nothing.
+	// helm controls whether restarts wait for the Helm release that owns the workload. With Wait, the default, a restart waits until Helm
+	// has applied the manifests of the release. If an upgrade changes a Secret or ConfigMap and fails before it applies the workload, KICK
+	// does not restart for that change. Ignore turns these checks off, if every policy of the workload sets it.
 	//
 	// +optional
 	Helm HelmMode `json:"helm,omitempty"`
 
-	// downtime says whether an Argo Rollout may restart if no Pod would serve meanwhile. Its controller starts no Pod ahead, so this
-	// concerns every Rollout with one replica. Accept applies if every policy that manages the workload says so. The default is Refuse.
+	// downtime controls whether KICK may restart an Argo Rollout if no Pod would be available during the restart. Argo Rollouts evicts a
+	// Pod before it starts the replacement, so this affects every Rollout with one replica. Refuse, the default, blocks such a restart.
+	// Accept allows it, if every policy that manages the workload sets Accept.
 	//
 	// +optional
 	Downtime DowntimeMode `json:"downtime,omitempty"`
 
-	// rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After
-	// the deadline KICK's own restart fails, and somebody else's rollout no longer holds a restart back. A rollout that makes progress
-	// may take any time.
+	// rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After this
+	// time, a restart by KICK is marked as failed, and KICK stops waiting for a rollout that it did not start. A rollout that keeps making
+	// progress has no time limit. Defaults to 15m.
 	//
 	// Example: 1h
 	//
@@ -281,29 +300,29 @@ type KickPolicyStatus struct {
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// matchedWorkloads is the number of workloads that the policy selects. KICK samples the number at most once a minute, so it may
-	// lag behind the cluster.
+	// matchedWorkloads is the number of workloads that the policy selects. KICK updates the number at most once a minute, so it can be
+	// slightly out of date.
 	//
 	// +optional
 	MatchedWorkloads *int32 `json:"matchedWorkloads,omitempty"`
 
-	// observedSources is the number of distinct Secrets and ConfigMaps in the namespace that the selected workloads
-	// consume and the dependency selector admits. Sampled like matchedWorkloads.
+	// observedSources is the number of distinct Secrets and ConfigMaps that the selected workloads use and that match
+	// discovery.dependencySelector. KICK updates the number at most once a minute.
 	//
 	// +optional
 	ObservedSources *int32 `json:"observedSources,omitempty"`
 
-	// nextOpenings lists the next periods in which the schedule permits restarts, without the present period. It is absent if the
-	// schedule is always open or never opens.
+	// nextOpenings lists up to three upcoming periods in which the schedule allows restarts, not including the current period. It is absent
+	// if the schedule always or never allows restarts.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=3
 	NextOpenings []Opening `json:"nextOpenings,omitempty"`
 
-	// conditions always holds Ready, Reconciling, Stalled, ScopeExclusive and SelectorsMatch. A policy that has a window with dates
-	// also has ScheduleCurrent. One that asks for Rollouts or follows CSI also has IntegrationsAvailable. SecretsFollowed is
-	// present, and False, while KICK runs without permission on Secrets.
+	// conditions always contains Ready, Reconciling, Stalled, ScopeExclusive and SelectorsMatch. ScheduleCurrent is present if the policy
+	// has a one-time window. IntegrationsAvailable is present if the policy uses Argo Rollouts or the Secrets Store CSI driver.
+	// SecretsFollowed is present, and False, while KICK runs without permission to read Secrets.
 	//
 	// +optional
 	// +listType=map
@@ -311,20 +330,21 @@ type KickPolicyStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// Opening is a period in which a schedule permits restarts.
+// Opening is a period in which a schedule allows restarts.
 type Opening struct {
-	// from is the start of the period, as RFC 3339 in the time zone of the deciding window.
+	// from is the start of the period, as an RFC 3339 timestamp in the time zone of the window that determines it.
 	//
 	// +required
 	From string `json:"from"`
 
-	// until is the first instant after the period. It is absent if the period does not end within a year.
+	// until is the end of the period (exclusive). It is absent if the period does not end within a year.
 	//
 	// +optional
 	Until string `json:"until,omitempty"`
 }
 
-// KickPolicy selects workloads that KICK restarts when the content of a Secret or ConfigMap they consume changes.
+// KickPolicy selects workloads in its namespace that KICK restarts when the content of a Secret or ConfigMap that they use changes. It
+// also defines when those restarts may run.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -343,12 +363,12 @@ type KickPolicy struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// spec selects workloads and says when they may restart.
+	// spec selects workloads and defines when they may restart.
 	//
 	// +required
 	Spec KickPolicySpec `json:"spec"`
 
-	// status is written by KICK alone.
+	// status is the observed state of the policy. Only KICK writes it.
 	//
 	// +optional
 	Status KickPolicyStatus `json:"status,omitzero"`

@@ -5,30 +5,31 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// KickRequestSpec names the workload the request is about.
+// KickRequestSpec identifies the workload, and holds manual actions that users request for it.
 type KickRequestSpec struct {
-	// targetRef is the workload, in the request's own namespace. It cannot change.
+	// targetRef identifies the workload to restart, which is in the same namespace as the request. The field is immutable.
 	//
 	// +required
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="targetRef is immutable; KICK makes one request per workload"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="targetRef is immutable; each workload has its own KickRequest"
 	TargetRef TargetRef `json:"targetRef"`
 
-	// manual asks for a restart by hand, as if a source had changed. The restart skips the quiet period and the minimum interval. It
-	// waits for windows and GitOps checks, unless override is set.
+	// manual requests a restart even if no Secret or ConfigMap has changed. "kubectl kick restart" sets this field. A manual restart skips
+	// the quiet period and the minimum interval. It still waits for the other checks, such as windows and GitOps, unless override bypasses
+	// them.
 	//
 	// +optional
 	Manual *ManualRestart `json:"manual,omitempty"`
 
-	// proceed lets the workloads go on that wait for this one as their canary. kubectl kick proceed sets it.
+	// proceed lets the workloads that are waiting for this workload as their canary restart anyway. "kubectl kick proceed" sets this field.
 	//
 	// +optional
 	Proceed *Proceed `json:"proceed,omitempty"`
 }
 
-// ManualRestart asks for a restart by hand.
+// ManualRestart is a user's request to restart a workload.
 type ManualRestart struct {
-	// requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-	// that were created later need no restart. Set a later time to ask again.
+	// requestedAt is when you requested the restart. It must have six fractional digits and be within five minutes of the current time.
+	// Pods that were created after this time do not need a restart. To request another restart, set a later time.
 	//
 	// Example: 2026-08-06T08:20:00.000000Z
 	//
@@ -39,55 +40,58 @@ type ManualRestart struct {
 	// +kubebuilder:validation:Pattern=`^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$`
 	RequestedAt metav1.MicroTime `json:"requestedAt"`
 
-	// requestedBy is the name of the user who asks. The webhook refuses any other name.
+	// requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
+	// which "kubectl auth whoami" shows.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512
 	RequestedBy string `json:"requestedBy"`
 
-	// reason explains the restart to later readers.
+	// reason is an optional note on why you requested the restart. It is kept in the restart history.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	Reason string `json:"reason,omitempty"`
 
-	// override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
-	// The user needs the verb override on kickrequests. KICK ignores
-	// the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
-	// concurrent restarts still apply.
+	// override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
+	// It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
+	// checks for an Argo Rollout.
+	//
+	// To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
+	// permission. Defaults to false.
 	//
 	// +optional
 	Override bool `json:"override,omitempty"`
 
-	// clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
-	// clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+	// clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
+	// on clusterkickpolicies. "kubectl kick restart --override" sets it if a policy requires it and you have that permission.
 	//
 	// +optional
 	ClusterOverride bool `json:"clusterOverride,omitempty"`
 }
 
-// TargetRef names one workload. The UID distinguishes it from an earlier workload of the same name.
+// TargetRef identifies one workload.
 type TargetRef struct {
-	// apiVersion of the workload.
+	// apiVersion is the API version of the workload: apps/v1, or argoproj.io/v1alpha1 for an Argo Rollout.
 	//
 	// +required
 	// +kubebuilder:validation:Enum=apps/v1;argoproj.io/v1alpha1
 	APIVersion string `json:"apiVersion"`
 
-	// kind of the workload.
+	// kind is the kind of the workload: Deployment, StatefulSet, DaemonSet or Rollout.
 	//
 	// +required
 	Kind WorkloadKind `json:"kind"`
 
-	// name of the workload.
+	// name is the name of the workload.
 	//
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
 
-	// uid of the workload.
+	// uid is the metadata.uid of the workload. It distinguishes the workload from a deleted workload that had the same name.
 	//
 	// +required
 	// +kubebuilder:validation:Type=string
@@ -95,106 +99,109 @@ type TargetRef struct {
 	UID types.UID `json:"uid"`
 }
 
-// Phase is the state of a request.
+// Phase summarizes the state of a KickRequest.
 //
 // +kubebuilder:validation:Enum=Pending;WaitingForGate;WaitingForOwner;WaitingForApplicationSync;WaitingForRollout;Executing;Succeeded;NoLongerRequired;Failed
 type Phase string
 
 // The phases of a KickRequest.
 const (
-	// PhasePending: a change was recorded, nothing is decided yet.
+	// PhasePending means that KICK has recorded a change and has not yet decided whether to restart.
 	PhasePending Phase = "Pending"
-	// PhaseWaitingForGate: a policy holds the restart back.
+	// PhaseWaitingForGate means that a check, such as a window or a canary, blocks the restart.
 	PhaseWaitingForGate Phase = "WaitingForGate"
-	// PhaseWaitingForOwner: KICK cannot determine the GitOps owner of the workload.
+	// PhaseWaitingForOwner means that KICK cannot determine which Argo CD or Flux object deploys the workload.
 	PhaseWaitingForOwner Phase = "WaitingForOwner"
-	// PhaseWaitingForApplicationSync: the GitOps owner is not in sync.
+	// PhaseWaitingForApplicationSync means that the Argo CD or Flux object that deploys the workload is not in sync.
 	PhaseWaitingForApplicationSync Phase = "WaitingForApplicationSync"
-	// PhaseWaitingForRollout: a rollout that KICK did not start is in progress, or the workload is paused.
+	// PhaseWaitingForRollout means that a rollout that KICK did not start is in progress, or that the workload is paused.
 	PhaseWaitingForRollout Phase = "WaitingForRollout"
-	// PhaseExecuting: KICK's own restart is being stamped or is rolling out.
+	// PhaseExecuting means that KICK is triggering the restart, or that its rollout is in progress.
 	PhaseExecuting Phase = "Executing"
-	// PhaseSucceeded: the restart is complete and every Pod carries the change, unless the message names an exception. Terminal.
+	// PhaseSucceeded means that the restart is complete and every Pod is up to date, unless the message names an exception. The request is
+	// finished.
 	PhaseSucceeded Phase = "Succeeded"
-	// PhaseNoLongerRequired: the running Pods carry the change without a restart by KICK, or the workload is no
-	// longer managed. Terminal.
+	// PhaseNoLongerRequired means that the Pods are up to date without a restart by KICK, or that the workload is no longer managed. The
+	// request is finished.
 	PhaseNoLongerRequired Phase = "NoLongerRequired"
-	// PhaseFailed: the restart was stamped and its rollout did not complete. Terminal.
+	// PhaseFailed means that KICK triggered the restart and its rollout did not complete. The request is finished.
 	PhaseFailed Phase = "Failed"
 )
 
-// SourceChange is the last change of one source that concerns the workload.
+// SourceChange is the most recent change of one source, such as a Secret or ConfigMap, that affects the workload.
 type SourceChange struct {
-	// kind of the source: Secret, ConfigMap or SecretProviderClass, or Manual for a restart that a person asked for.
+	// kind is the kind of the object that changed: Secret, ConfigMap or SecretProviderClass. It is Manual for a manual restart.
 	//
 	// +required
 	// +kubebuilder:validation:Enum=Secret;ConfigMap;SecretProviderClass;Manual
 	Kind SourceKind `json:"kind"`
 
-	// name of the source, in the request's namespace. For a restart by hand, the name of the user.
+	// name is the name of the object that changed, in the namespace of the request. For a manual restart, it is the name of the user.
 	//
 	// +required
 	Name string `json:"name"`
 
-	// keys lists up to 16 changed keys that the workload consumes. It is set only with granularity Key.
+	// keys lists up to 16 changed keys that the workload uses. It is set only with discovery.granularity: Key.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Keys []string `json:"keys,omitempty"`
 
-	// changedAt is when the content changed, on the API server's clock, with microseconds.
+	// changedAt is when the content changed, according to the API server's clock, with microsecond precision.
 	//
 	// +required
 	ChangedAt metav1.MicroTime `json:"changedAt"`
 }
 
-// Owner is the GitOps object that deploys the workload.
+// Owner is the Argo CD or Flux object that deploys the workload.
 type Owner struct {
-	// provider is the tool: ArgoCD or Flux.
+	// provider is the GitOps tool: ArgoCD or Flux.
 	//
 	// +required
 	Provider GitOpsProvider `json:"provider"`
 
-	// kind of the object: Application, Kustomization or HelmRelease.
+	// kind is the kind of the owner: Application, Kustomization or HelmRelease.
 	//
 	// +required
 	Kind string `json:"kind"`
 
-	// namespace of the object.
+	// namespace is the namespace of the owner.
 	//
 	// +required
 	Namespace string `json:"namespace"`
 
-	// name of the object.
+	// name is the name of the owner.
 	//
 	// +required
 	Name string `json:"name"`
 
-	// project is the AppProject of an Application, whose sync windows count.
+	// project is the AppProject of an Argo CD Application. The sync windows of this project apply to restarts.
 	//
 	// +optional
 	Project string `json:"project,omitempty"`
 }
 
-// KickRequestStatus is the observed state of a request.
+// KickRequestStatus is the observed state of a KickRequest.
 type KickRequestStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// phase is the state of the request. Succeeded, NoLongerRequired and Failed are terminal. A new change reopens a terminal request.
+	// phase summarizes the state of the request. In Succeeded, NoLongerRequired and Failed, the request is finished. A new change or a
+	// manual restart reopens a finished request.
 	//
 	// +optional
 	Phase Phase `json:"phase,omitempty"`
 
-	// latestObservedDependencyChange is the latest change of any source in scope, with microseconds.
+	// latestObservedDependencyChange is the time of the most recent change of any source that KICK tracks for this workload, with
+	// microsecond precision.
 	//
 	// +optional
 	LatestObservedDependencyChange *metav1.MicroTime `json:"latestObservedDependencyChange,omitempty"`
 
-	// causes lists the changes the request is about, newest first, at most 16.
+	// causes lists up to 16 changes that led to this request, newest first.
 	//
 	// +optional
 	// +listType=map
@@ -203,81 +210,86 @@ type KickRequestStatus struct {
 	// +kubebuilder:validation:MaxItems=16
 	Causes []SourceChange `json:"causes,omitempty"`
 
-	// causesOmitted counts the causes beyond those listed.
+	// causesOmitted is the number of additional changes that are not listed in causes.
 	//
 	// +optional
 	CausesOmitted int32 `json:"causesOmitted,omitempty"`
 
-	// owner is the GitOps object that deploys the workload. It is set if a policy names a provider and KICK has found the object.
+	// owner is the Argo CD or Flux object that deploys the workload. It is set if a policy sets gitOps.provider and KICK has found the
+	// object.
 	//
 	// +optional
 	Owner *Owner `json:"owner,omitempty"`
 
-	// gate says what holds the restart back, while the phase is WaitingForGate, WaitingForOwner or
-	// WaitingForApplicationSync.
+	// gate explains why the restart is waiting. It is set in the phases WaitingForGate, WaitingForOwner and WaitingForApplicationSync.
 	//
 	// +optional
 	Gate *Gate `json:"gate,omitempty"`
 
-	// certificate is the certificate that the stale Pods run on, while a wait may keep a renewed one from them.
+	// certificate is the old TLS certificate that the Pods are still using, while the restart that would load the renewed certificate may
+	// have to wait.
 	//
 	// +optional
 	Certificate *RunningCertificate `json:"certificate,omitempty"`
 
-	// currentRollout is the running restart in phase Executing, and the last rollout of the request in other phases.
+	// currentRollout describes the restart that is in progress in the phase Executing. In other phases it describes the most recent rollout
+	// of the request.
 	//
 	// +optional
 	CurrentRollout *Rollout `json:"currentRollout,omitempty"`
 
-	// progress records how far a long rollout has come, whether the request started the rollout or waits for it. The rollout deadline
-	// counts from the last step.
+	// progress records how far a long rollout has advanced, whether KICK started the rollout or is waiting for it. The policy's
+	// restart.rolloutDeadline counts from the last progress.
 	//
 	// +optional
 	Progress *Progress `json:"progress,omitempty"`
 
-	// argoRelease is the release of an Argo Rollout that the waiting change belongs to. It stays until the request ends, so that KICK
-	// still knows the release after a revert.
+	// argoRelease is the release of an Argo Rollout that the pending change is part of. It is kept until the request finishes, so that KICK
+	// still recognizes the release after you revert it.
 	//
 	// +optional
 	ArgoRelease *ArgoRelease `json:"argoRelease,omitempty"`
 
-	// waited says what has held the next restart back so far.
+	// waited records why the next restart has had to wait so far, and since when.
 	//
 	// +optional
 	Waited *Wait `json:"waited,omitempty"`
 
-	// waitReported is true once the event KickDelayed has told the workload that its next restart waits for more than three minutes.
+	// waitReported is true once KICK has emitted the event KickDelayed on the workload, which reports that the next restart waits for more
+	// than three minutes.
 	//
 	// +optional
 	WaitReported bool `json:"waitReported,omitempty"`
 
-	// wishes lists the last ten restarts by hand that the next restart serves, oldest first. spec.manual holds only the newest.
+	// wishes lists up to ten of the most recent requests for a manual restart that the next restart will fulfill, oldest first. spec.manual
+	// holds only the newest.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=10
 	Wishes []ManualRestart `json:"wishes,omitempty"`
 
-	// history lists the last ten restarts, newest first.
+	// history lists the last ten restarts of the workload by KICK, newest first.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=10
 	History []RestartRecord `json:"history,omitempty"`
 
-	// adoptedAt is when KICK first saw the workload under policies with adoption Trust. Content that KICK found in a source by then
-	// restarts nothing. The request stays for as long as it has this field.
+	// adoptedAt is when KICK first saw the workload under policies with adoption: Trust. Content that KICK had found at its first read of a
+	// Secret or ConfigMap by then does not trigger a restart. KICK keeps the request for as long as this field is set.
 	//
 	// +optional
 	AdoptedAt *metav1.MicroTime `json:"adoptedAt,omitempty"`
 
-	// completedAt is when the request ended. KICK deletes the request after --request-ttl, or after --history-ttl if it has a history.
-	// A failed request stays until the workload is rolled out with the change.
+	// completedAt is when the request finished. KICK deletes a finished request after the time in the Helm chart value requestTTL, or in
+	// historyTTL if the request has a history. A failed request is kept until the workload has been rolled out with the change.
 	//
 	// +optional
 	CompletedAt *metav1.MicroTime `json:"completedAt,omitempty"`
 
-	// conditions always holds Ready, Reconciling, Stalled and Restarted.
+	// conditions always contains Ready, Reconciling, Stalled and Restarted. Stalled is True when a problem needs manual action. Restarted
+	// is True after a completed restart, False if the restart failed or was not needed, and Unknown until the request finishes.
 	//
 	// +optional
 	// +listType=map
@@ -285,8 +297,9 @@ type KickRequestStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// KickRequest is the restart of one workload, and is named after the workload. KICK creates the request when a source of the
-// workload changes, and deletes the request some time after its end.
+// KickRequest tracks the restart of one workload: its cause, what it is waiting for, and its result. It is named after the workload, such
+// as deployment-web. KICK creates the request when a Secret or ConfigMap of the workload changes, reuses it for later restarts, and
+// deletes it some time after it has finished.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -303,18 +316,18 @@ type KickRequestStatus struct {
 // +kubebuilder:printcolumn:name="Cause",type=string,JSONPath=`.status.causes[0].name`,priority=1
 // +kubebuilder:printcolumn:name="Revision",type=string,JSONPath=`.status.currentRollout.revision`,priority=1
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
-// +kubebuilder:validation:XValidation:rule="size(self.spec.targetRef.kind) + 1 + size(self.spec.targetRef.name) > 253 || self.metadata.name == self.spec.targetRef.kind.lowerAscii() + '-' + self.spec.targetRef.name",message="metadata.name must be the kind of the target in lower case, a hyphen, and the name of the target"
+// +kubebuilder:validation:XValidation:rule="size(self.spec.targetRef.kind) + 1 + size(self.spec.targetRef.name) > 253 || self.metadata.name == self.spec.targetRef.kind.lowerAscii() + '-' + self.spec.targetRef.name",message="metadata.name must be the kind of the target in lower case, a hyphen, and the name of the target, such as deployment-web"
 type KickRequest struct {
 	metav1.TypeMeta `json:",inline"`
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// spec names the workload.
+	// spec identifies the workload, and holds manual actions that users request for it.
 	//
 	// +required
 	Spec KickRequestSpec `json:"spec"`
 
-	// status is written by KICK alone.
+	// status is the observed state of the request. Only KICK writes it.
 	//
 	// +optional
 	// +structType=atomic

@@ -2,7 +2,7 @@ package v1alpha1
 
 import "k8s.io/apimachinery/pkg/runtime/schema"
 
-// WorkloadKind is a kind of workload KICK restarts.
+// WorkloadKind is a kind of workload that KICK can restart.
 //
 // +kubebuilder:validation:Enum=Deployment;StatefulSet;DaemonSet;Rollout
 type WorkloadKind string
@@ -12,7 +12,7 @@ const (
 	Deployment  WorkloadKind = "Deployment"
 	StatefulSet WorkloadKind = "StatefulSet"
 	DaemonSet   WorkloadKind = "DaemonSet"
-	// ArgoRollout is the kind of Argo Rollouts.
+	// ArgoRollout is the Rollout resource of Argo Rollouts.
 	ArgoRollout WorkloadKind = "Rollout"
 )
 
@@ -24,7 +24,7 @@ func (k WorkloadKind) GroupVersion() schema.GroupVersion {
 	return schema.GroupVersion{Group: "apps", Version: "v1"}
 }
 
-// SourceKind is a kind of object whose content workloads consume.
+// SourceKind is a kind of source: an object, such as a Secret or ConfigMap, whose changes trigger restarts.
 type SourceKind string
 
 // The source kinds KICK observes.
@@ -33,7 +33,7 @@ const (
 	ConfigMap SourceKind = "ConfigMap"
 	// SecretProviderClass stands for the files that the Secrets Store CSI driver mounts.
 	SecretProviderClass SourceKind = "SecretProviderClass"
-	// Manual marks a restart by hand among the causes of a request.
+	// Manual marks a manual restart among the causes of a request.
 	Manual SourceKind = "Manual"
 )
 
@@ -41,7 +41,7 @@ const (
 // revision. Kubernetes documents it as the mark of `kubectl rollout restart`.
 const RestartedAtAnnotation = "kubectl.kubernetes.io/restartedAt"
 
-// CanaryLabel on a workload, with the value "true", makes it the first to restart under a policy with canaries.
+// CanaryLabel with the value "true" makes a workload restart first, if its policy uses canaries.
 const CanaryLabel = "kick.dev/canary"
 
 // ProgressLease is the Lease in KICK's namespace whose ProgressAnnotation says how many background checks are done, as "10 of 40".

@@ -2,57 +2,62 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// Rollout is the current or last rollout of a request. KICK later uses it as evidence of the content that the Pods carry.
+// Rollout describes the current or most recent rollout of a KickRequest. KICK later uses this record to determine which changes the Pods
+// have. It is not the Rollout resource of Argo Rollouts.
 type Rollout struct {
-	// stamp is the value that KICK issues: the restartedAt annotation, RFC 3339 with nanoseconds, or spec.restartAt of an Argo Rollout.
-	// Empty when the Pods were found to carry the change without a restart by KICK.
+	// stamp is the value that KICK sets to trigger the restart: the restartedAt annotation (RFC 3339 with nanoseconds), or spec.restartAt
+	// of an Argo Rollout. It is empty if the Pods were up to date without a restart by KICK.
 	//
 	// +optional
 	Stamp string `json:"stamp,omitempty"`
 
-	// startedAt is when the rollout began: when KICK wrote or found its stamp, or when a pause or OnDelete stopped holding the rollout.
-	// Until issued is true, it is the time of the decision. Without a stamp, it is when the Pods were judged.
+	// startedAt is when the rollout began: when KICK set the value in stamp or found it on the workload, or when a pause or the OnDelete
+	// strategy stopped blocking the rollout. Until issued is true, it is when KICK decided to restart. If stamp is empty, it is when KICK
+	// checked the Pods.
 	//
 	// +required
 	StartedAt metav1.MicroTime `json:"startedAt"`
 
-	// replacedAt is when all new Pods had taken over while old Pods were still shutting down. The field is absent if the old Pods
-	// ended promptly.
+	// replacedAt is when all new Pods had taken over while old Pods were still terminating. It is absent if the old Pods terminated
+	// promptly.
+	//
 	// +optional
 	ReplacedAt *metav1.MicroTime `json:"replacedAt,omitempty"`
 
-	// revision is the ReplicaSet or ControllerRevision of this rollout, known once it is complete.
+	// revision identifies the ReplicaSet or ControllerRevision of this rollout. It is set once the rollout is complete.
 	//
 	// +optional
 	Revision string `json:"revision,omitempty"`
 
-	// issued is true once KICK has seen the stamp on the workload. If the stamp is missing later, somebody removed it.
+	// issued is true once KICK has seen the value in stamp on the workload. If the value is missing later, a user or tool removed it.
 	//
 	// +optional
 	Issued bool `json:"issued,omitempty"`
 
-	// waitedFor is the last reason that held this restart back, such as OutsideSchedule. It is empty if the restart waited only for
-	// the quiet period.
+	// waitedFor is the last reason why this restart had to wait, such as OutsideSchedule. It is empty if the restart waited only for the
+	// quiet period.
 	//
 	// +optional
 	WaitedFor string `json:"waitedFor,omitempty"`
 
-	// manual is true if spec.manual asked for this restart.
+	// manual is true if this restart was requested through spec.manual.
 	//
 	// +optional
 	Manual bool `json:"manual,omitempty"`
 
-	// canary says for which change this restart goes first, and why. It is empty if no workload waits for it.
+	// canary describes the change for which this workload restarts first, and why it was chosen as the canary. It is empty if no other
+	// workload waits for this restart.
 	//
 	// +optional
 	Canary string `json:"canary,omitempty"`
 
-	// soaking is true until the new Pods of a canary have stayed ready for restart.canarySoak.
+	// soaking is true until the new Pods of a canary have stayed ready for the policy's restart.canarySoak.
 	//
 	// +optional
 	Soaking bool `json:"soaking,omitempty"`
 
-	// covers lists the newest 256 changes that KICK knew when it decided. The Pods of this rollout carry at least this content.
+	// covers lists the changes that KICK knew of when it decided on this rollout, up to the newest 256. The Pods of this rollout have that
+	// content or newer content.
 	//
 	// +optional
 	// +listType=map
@@ -61,54 +66,54 @@ type Rollout struct {
 	// +kubebuilder:validation:MaxItems=256
 	Covers []SourceChange `json:"covers,omitempty"`
 
-	// coversThrough applies to the sources that do not fit into covers. The rollout covers their changes up to this time.
+	// coversThrough applies to sources that do not fit into covers. The rollout includes their changes up to this time.
 	//
 	// +optional
 	CoversThrough *metav1.MicroTime `json:"coversThrough,omitempty"`
 
-	// streak counts the restarts in a row, up to four, for sources that kept changing more often than the minimum interval. Each of them
-	// doubles the interval for such sources.
+	// streak counts consecutive restarts, up to four, for sources that keep changing more often than the minimum interval. Each of these
+	// restarts doubles the minimum interval for those sources.
 	//
 	// +optional
 	Streak int32 `json:"streak,omitempty"`
 
-	// streakWriters names the sources that kept changing before this restart, and the field managers that write them.
+	// streakWriters names the sources that kept changing before this restart, and the field managers that write to them.
 	//
 	// +optional
 	StreakWriters string `json:"streakWriters,omitempty"`
 
-	// attempts counts how often the stamp was issued again because somebody removed it.
+	// attempts is the number of times that KICK set the value in stamp again because a user or tool had removed it.
 	//
 	// +optional
 	Attempts int32 `json:"attempts,omitempty"`
 
-	// silentNodes names up to 256 nodes that were not ready when the request ended. An old Pod may still run there.
+	// silentNodes lists up to 256 nodes that were not ready when the request finished. An old Pod may still be running on these nodes.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256
 	SilentNodes []string `json:"silentNodes,omitempty"`
 
-	// before describes the workload when the restart was decided.
+	// before records the health of the workload when KICK decided to restart it.
 	//
 	// +optional
 	Before *Health `json:"before,omitempty"`
 
-	// draft moves into status.history once the stamp is on the workload.
+	// draft is the history entry for this restart. KICK moves it to status.history once the value in stamp is set on the workload.
 	//
 	// +optional
 	Draft *RestartRecord `json:"draft,omitempty"`
 }
 
-// Health says how many Pods a workload should run, and which of them are not ready.
+// Health records how many Pods a workload should run, and which Pods are not ready.
 type Health struct {
-	// replicas is how many Pods should run.
+	// replicas is the desired number of Pods.
 	//
 	// +required
 	Replicas int32 `json:"replicas"`
 
-	// unready names the places of up to 64 Pods that are not ready: the node in a DaemonSet, and the Pod in a StatefulSet. The place of
-	// a Deployment's Pod, or of a Pod that does not exist, is empty.
+	// unready has one entry for each Pod that is not ready, up to 64. The entry is the node name for a DaemonSet, and the Pod name for a
+	// StatefulSet. It is an empty string for a Pod of a Deployment, and for a Pod that does not exist.
 	//
 	// +optional
 	// +listType=atomic
@@ -117,9 +122,9 @@ type Health struct {
 	Unready []string `json:"unready,omitempty"`
 }
 
-// ArgoRelease is a release of an Argo Rollout.
+// ArgoRelease identifies a release of an Argo Rollout, which is an update of its Pod template.
 type ArgoRelease struct {
-	// podTemplateHash is the label rollouts-pod-template-hash of the release's Pods.
+	// podTemplateHash is the value of the label rollouts-pod-template-hash on the Pods of the release.
 	//
 	// +required
 	PodTemplateHash string `json:"podTemplateHash"`
@@ -129,35 +134,36 @@ type ArgoRelease struct {
 	// +required
 	StartedAt metav1.Time `json:"startedAt"`
 
-	// changesFrom is the earliest time of a change that belongs to the release. The latest is one quiet period after startedAt.
+	// changesFrom is the start of the period in which a change of a Secret or ConfigMap is treated as part of the release. The period ends
+	// one quiet period after startedAt.
 	//
 	// +required
 	ChangesFrom metav1.Time `json:"changesFrom"`
 }
 
-// Progress records how far a rollout has come.
+// Progress records how far a rollout has advanced.
 type Progress struct {
-	// revision is the ReplicaSet or ControllerRevision that is rolled out.
+	// revision identifies the ReplicaSet or ControllerRevision that is being rolled out.
 	//
 	// +required
 	Revision string `json:"revision"`
 
-	// replaced is the highest number of Pods of the revision so far.
+	// replaced is the highest number of Pods of this revision that KICK has seen so far.
 	//
 	// +optional
 	Replaced int32 `json:"replaced,omitempty"`
 
-	// available is the highest number of available Pods of the revision so far.
+	// available is the highest number of available Pods of this revision that KICK has seen so far.
 	//
 	// +optional
 	Available int32 `json:"available,omitempty"`
 
-	// remaining is the lowest number of Pods of former revisions so far.
+	// remaining is the lowest number of Pods of older revisions that KICK has seen so far.
 	//
 	// +optional
 	Remaining int32 `json:"remaining,omitempty"`
 
-	// madeAt is when the rollout last made progress, accurate to a quarter of the rollout deadline.
+	// madeAt is when the rollout last made progress, accurate to a quarter of the policy's restart.rolloutDeadline.
 	//
 	// +required
 	MadeAt metav1.MicroTime `json:"madeAt"`

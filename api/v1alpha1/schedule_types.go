@@ -1,18 +1,19 @@
 package v1alpha1
 
-// Schedule is a set of time windows.
+// Schedule defines when restarts may run, as a list of maintenance windows and freezes.
 type Schedule struct {
-	// windows permit or forbid restarts while they are active. As soon as one Allow window is listed, restarts may run
-	// only while an Allow window is active; with Deny windows alone they may run at any other time. A Deny window
-	// always wins.
+	// windows lists the periods in which restarts are allowed or denied. If you list any Allow window, restarts run only while an Allow
+	// window is active. If you list only Deny windows, restarts run at any other time. When both kinds are active, Deny wins. By default
+	// restarts may run at any time.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
 	Windows []Window `json:"windows,omitempty"`
 
-	// expiry lets a restart pass the closed windows of this policy so long before the certificate ends that the Pods run on. It applies
-	// if the key tls.crt of a source holds a certificate that ends later. By default KICK only warns.
+	// expiry allows a restart outside the windows of this policy if the TLS certificate that the Pods are using expires within this time.
+	// It applies when the key tls.crt of a Secret or ConfigMap already holds a renewed certificate that expires later. It does not bypass
+	// the windows of other policies or of Argo CD. By default KICK waits for the window, and only warns about the expiry.
 	//
 	// Example: 24h
 	//
@@ -20,31 +21,33 @@ type Schedule struct {
 	Expiry *Duration `json:"expiry,omitempty"`
 }
 
-// WindowKind says what a window does while it is active.
+// WindowKind defines whether a window allows or denies restarts.
 //
 // +kubebuilder:validation:Enum=Allow;Deny
 type WindowKind string
 
 // The kinds of windows.
 const (
-	// WindowAllow permits restarts.
+	// WindowAllow allows restarts while the window is active.
 	WindowAllow WindowKind = "Allow"
-	// WindowDeny forbids restarts.
+	// WindowDeny blocks restarts while the window is active.
 	WindowDeny WindowKind = "Deny"
 )
 
-// Window is a span of time. With cron and duration it recurs. With from and until it happens once, as a freeze does.
+// Window is a period of time. Set cron and duration for a recurring window, such as a nightly maintenance window. Set from and until for a
+// one-time window, such as a holiday freeze.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.cron) ? has(self.duration) && !has(self.from) && !has(self.until) : has(self.until) ? !has(self.duration) : has(self.from)",message="write cron and duration for a window that recurs, or from and until for a window that happens once"
 type Window struct {
-	// kind says whether the window permits restarts (Allow) or forbids them (Deny).
+	// kind is Allow for a window in which restarts may run, or Deny for a window in which they must wait.
 	//
 	// +required
 	Kind WindowKind `json:"kind"`
 
-	// cron says when the window begins, in the five fields of cron: minute, hour, day of month, month, day of week. If
-	// both days are restricted, either may match. Days of the week are names, or 0 to 7, where both 0 and 7 are Sunday. @hourly,
-	// @daily, @weekly, @monthly and @yearly work too.
+	// cron is when a recurring window starts, as a cron expression with five fields: minute, hour, day of month, month and day of week. If
+	// you restrict both the day of month and the day of week, a day that matches either one counts. Write days of the week as names or as 0
+	// to 7, where both 0 and 7 are Sunday. You can also use @hourly, @daily, @weekly, @monthly and @yearly. The following example starts at
+	// 02:00 from Monday to Friday.
 	//
 	// Example: 0 2 * * 1-5
 	//
@@ -53,8 +56,8 @@ type Window struct {
 	// +kubebuilder:validation:MaxLength=256
 	Cron string `json:"cron,omitempty"`
 
-	// duration is how long the window lasts, in elapsed time, with the units w, d, h, m and s. A day is 24 hours. It is required with
-	// cron, and may take the place of until.
+	// duration is how long the window lasts, with the units w, d, h, m and s. It is elapsed time, so a day is always 24 hours. It is
+	// required with cron. In a one-time window, you can use it instead of until.
 	//
 	// Example: 2h30m
 	//
@@ -64,8 +67,8 @@ type Window struct {
 	// +kubebuilder:validation:XValidation:rule="!self.matches('^[^1-9]*0[^1-9]*$')",message="must be positive, such as 2h"
 	Duration string `json:"duration,omitempty"`
 
-	// from is the first day of a window that happens once, or its start with a time of day, such as "2026-12-20 18:00". A window with
-	// until alone has begun already.
+	// from is when a one-time window starts: a date, which means 00:00 on that day, or a date and time such as "2026-12-20 18:00". If you
+	// set only until, the window has already started.
 	//
 	// Example: "2026-12-20"
 	//
@@ -74,8 +77,8 @@ type Window struct {
 	// +kubebuilder:validation:MaxLength=64
 	From string `json:"from,omitempty"`
 
-	// until is the last day of a window that happens once. That whole day is included. With a time of day, such as "2027-01-04 08:00",
-	// the window ends at that time. A window with from alone does not end.
+	// until is when a one-time window ends: a date, which includes that whole day, or a date and time such as "2027-01-04 08:00". If you
+	// set from without until or duration, the window never ends.
 	//
 	// Example: "2027-01-04"
 	//
@@ -84,8 +87,9 @@ type Window struct {
 	// +kubebuilder:validation:MaxLength=64
 	Until string `json:"until,omitempty"`
 
-	// timeZone is the IANA time zone of cron, from and until, in any letter case. The default is UTC, whatever zone KICK runs in. If
-	// the clocks skip a start, the window begins at the end of the gap. If the clocks repeat a start of cron, the window begins twice.
+	// timeZone is the IANA time zone for cron, from and until. It is case-insensitive. Defaults to UTC, regardless of the time zone that
+	// KICK runs in. If a daylight saving change skips the start time, the window starts at the end of the skipped period. If a cron start
+	// time occurs twice, the window starts twice.
 	//
 	// Example: Europe/Berlin
 	//

@@ -15,19 +15,22 @@ import (
 const head = `<!-- Generated from the comments of the reasons in api/v1alpha1 by "make generate"; DO NOT EDIT. -->
 # Why does it wait?
 
-Look up the column REASON of ~kubectl get kickrequests~, ~kickpolicies~, ~clusterkickpolicies~ or ~kicknotifications~ here.
-The message of the object's condition names the particulars. A request shows the first thing that holds it;
-~kubectl kick explain deployment/NAME~ shows all of them.
+This page explains the REASON column of ~kubectl get kickrequests~, ~kickpolicies~, ~clusterkickpolicies~ and ~kicknotifications~.
+The message in the object's conditions gives the details. A KickRequest shows the first check that blocks the restart. To see all
+checks, run ~kubectl kick explain deployment/NAME~.
 
-- **Stalled** is the request's condition of that name. *Yes* marks a fault that a person has to mend. With *no*, the wait ends by itself,
-  or when somebody lifts a hold or finishes a step: the column **Ends** says which.
-- **To override** is to run [~kubectl kick restart --override~](kubectl-kick.md#restart-ask-for-a-restart), which needs a right of its own.
+- **Stalled** is the value of the request's ~Stalled~ condition. *Yes* means that you have to fix a problem. *No* means that the wait ends
+  automatically, or when you take a normal step such as resuming a policy. The **Ends** column says which.
+- **Override** means running [~kubectl kick restart --override~](kubectl-kick.md#restart-ask-for-a-restart), which bypasses the check and
+  requires a separate RBAC permission.
+- A **source** is a Secret or ConfigMap that the workload uses. A Pod is **stale** if it may still have the old content of a source.
+- Names such as ~restart.quietPeriod~ are fields in the ~spec~ of a [policy](api.md#kickpolicyspec).
 `
 
 // section is the table of one place.
 type section struct {
 	place string
-	// phase is empty if the place is no phase of a request.
+	// phase is empty if the place is not a phase of a request.
 	phase v1alpha1.Phase
 	// chapter begins a new part of the page, and intro stands before the table.
 	chapter, heading, intro string
@@ -42,15 +45,16 @@ func ofCondition(condition string) section { return section{place: condition, he
 var sections = []section{
 	ofPhase("Requests that wait", v1alpha1.PhasePending, ""),
 	ofPhase("", v1alpha1.PhaseWaitingForGate, ""),
-	ofPhase("", v1alpha1.PhaseWaitingForOwner, "The *owner* is the Argo CD Application, or the Flux object, that deploys the workload."),
+	ofPhase("", v1alpha1.PhaseWaitingForOwner,
+		"The *owner* is the Argo CD Application, or the Flux Kustomization or HelmRelease, that deploys the workload."),
 	ofPhase("", v1alpha1.PhaseWaitingForApplicationSync, ""),
 	ofPhase("", v1alpha1.PhaseWaitingForRollout, ""),
 	ofPhase("Requests that restart", v1alpha1.PhaseExecuting,
-		"The *stamp* is the annotation `restartedAt` on the Pod template, or `spec.restartAt` of an Argo Rollout."),
+		"KICK triggers a restart by setting the `restartedAt` annotation on the Pod template, or `spec.restartAt` of an Argo Rollout."),
 	ofPhase("Requests that have ended", v1alpha1.PhaseSucceeded, ""),
 	ofPhase("", v1alpha1.PhaseNoLongerRequired, ""),
-	ofPhase("", v1alpha1.PhaseFailed, "KICK does not repeat a failed restart. A new change or a restart by hand opens the request again."),
-	{place: "Policy", chapter: "Policies", heading: v1alpha1.ConditionReady, intro: "Each heading here is a condition of a policy."},
+	ofPhase("", v1alpha1.PhaseFailed, "KICK does not retry a failed restart. A new change or a manual restart reopens the request."),
+	{place: "Policy", chapter: "Policies", heading: v1alpha1.ConditionReady, intro: "Each table covers one condition of a policy."},
 	ofCondition(v1alpha1.ConditionSelectorsMatch),
 	ofCondition(v1alpha1.ConditionScopeExclusive),
 	ofCondition(v1alpha1.ConditionScheduleCurrent),

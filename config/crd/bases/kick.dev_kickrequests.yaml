@@ -64,8 +64,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          KickRequest is the restart of one workload, and is named after the workload. KICK creates the request when a source of the
-          workload changes, and deletes the request some time after its end.
+          KickRequest tracks the restart of one workload: its cause, what it is waiting for, and its result. It is named after the workload, such
+          as deployment-web. KICK creates the request when a Secret or ConfigMap of the workload changes, reuses it for later restarts, and
+          deletes it some time after it has finished.
         properties:
           apiVersion:
             description: |-
@@ -85,33 +86,38 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec names the workload.
+            description: spec identifies the workload, and holds manual actions that
+              users request for it.
             properties:
               manual:
                 description: |-
-                  manual asks for a restart by hand, as if a source had changed. The restart skips the quiet period and the minimum interval. It
-                  waits for windows and GitOps checks, unless override is set.
+                  manual requests a restart even if no Secret or ConfigMap has changed. "kubectl kick restart" sets this field. A manual restart skips
+                  the quiet period and the minimum interval. It still waits for the other checks, such as windows and GitOps, unless override bypasses
+                  them.
                 properties:
                   clusterOverride:
                     description: |-
-                      clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
-                      clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                      clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
+                      on clusterkickpolicies. "kubectl kick restart --override" sets it if a policy requires it and you have that permission.
                     type: boolean
                   override:
                     description: |-
-                      override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
-                      The user needs the verb override on kickrequests. KICK ignores
-                      the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
-                      concurrent restarts still apply.
+                      override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
+                      It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
+                      checks for an Argo Rollout.
+
+                      To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
+                      permission. Defaults to false.
                     type: boolean
                   reason:
-                    description: reason explains the restart to later readers.
+                    description: reason is an optional note on why you requested the
+                      restart. It is kept in the restart history.
                     maxLength: 1024
                     type: string
                   requestedAt:
                     description: |-
-                      requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-                      that were created later need no restart. Set a later time to ask again.
+                      requestedAt is when you requested the restart. It must have six fractional digits and be within five minutes of the current time.
+                      Pods that were created after this time do not need a restart. To request another restart, set a later time.
 
                       Example: 2026-08-06T08:20:00.000000Z
                     format: date-time
@@ -119,8 +125,9 @@ spec:
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                     type: string
                   requestedBy:
-                    description: requestedBy is the name of the user who asks. The
-                      webhook refuses any other name.
+                    description: |-
+                      requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
+                      which "kubectl auth whoami" shows.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -129,27 +136,31 @@ spec:
                 - requestedBy
                 type: object
               proceed:
-                description: proceed lets the workloads go on that wait for this one
-                  as their canary. kubectl kick proceed sets it.
+                description: proceed lets the workloads that are waiting for this
+                  workload as their canary restart anyway. "kubectl kick proceed"
+                  sets this field.
                 properties:
                   clusterOverride:
                     description: |-
-                      clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
-                      clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                      clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
+                      on clusterkickpolicies. "kubectl kick proceed --override" sets it if a policy requires it and you have that permission.
                     type: boolean
                   override:
-                    description: override is needed where a ClusterKickPolicy asks
-                      for the canary. The user needs the verb override on kickrequests.
+                    description: override must be true if a ClusterKickPolicy requires
+                      the canary. To set it, you need the RBAC verb "override" on
+                      kickrequests.
                     type: boolean
                   requestedBy:
-                    description: requestedBy is the name of the user who says so.
-                      The webhook refuses any other name.
+                    description: requestedBy is the Kubernetes user name of the user
+                      who made the decision. The webhook rejects any name other than
+                      your own.
                     maxLength: 512
                     minLength: 1
                     type: string
                   stamp:
-                    description: stamp names the restart, by the stamp of status.currentRollout
-                      or else by its startedAt. A later restart counts again.
+                    description: |-
+                      stamp identifies the canary's restart. Use the value of status.currentRollout.stamp, or of status.currentRollout.startedAt if stamp
+                      is empty. The decision does not apply to later restarts of the canary.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -158,17 +169,19 @@ spec:
                 - stamp
                 type: object
               targetRef:
-                description: targetRef is the workload, in the request's own namespace.
-                  It cannot change.
+                description: targetRef identifies the workload to restart, which is
+                  in the same namespace as the request. The field is immutable.
                 properties:
                   apiVersion:
-                    description: apiVersion of the workload.
+                    description: 'apiVersion is the API version of the workload: apps/v1,
+                      or argoproj.io/v1alpha1 for an Argo Rollout.'
                     enum:
                     - apps/v1
                     - argoproj.io/v1alpha1
                     type: string
                   kind:
-                    description: kind of the workload.
+                    description: 'kind is the kind of the workload: Deployment, StatefulSet,
+                      DaemonSet or Rollout.'
                     enum:
                     - Deployment
                     - StatefulSet
@@ -176,12 +189,13 @@ spec:
                     - Rollout
                     type: string
                   name:
-                    description: name of the workload.
+                    description: name is the name of the workload.
                     maxLength: 253
                     minLength: 1
                     type: string
                   uid:
-                    description: uid of the workload.
+                    description: uid is the metadata.uid of the workload. It distinguishes
+                      the workload from a deleted workload that had the same name.
                     maxLength: 128
                     type: string
                 required:
@@ -191,34 +205,35 @@ spec:
                 - uid
                 type: object
                 x-kubernetes-validations:
-                - message: targetRef is immutable; KICK makes one request per workload
+                - message: targetRef is immutable; each workload has its own KickRequest
                   rule: self == oldSelf
             required:
             - targetRef
             type: object
           status:
-            description: status is written by KICK alone.
+            description: status is the observed state of the request. Only KICK writes
+              it.
             properties:
               adoptedAt:
                 description: |-
-                  adoptedAt is when KICK first saw the workload under policies with adoption Trust. Content that KICK found in a source by then
-                  restarts nothing. The request stays for as long as it has this field.
+                  adoptedAt is when KICK first saw the workload under policies with adoption: Trust. Content that KICK had found at its first read of a
+                  Secret or ConfigMap by then does not trigger a restart. KICK keeps the request for as long as this field is set.
                 format: date-time
                 type: string
               argoRelease:
                 description: |-
-                  argoRelease is the release of an Argo Rollout that the waiting change belongs to. It stays until the request ends, so that KICK
-                  still knows the release after a revert.
+                  argoRelease is the release of an Argo Rollout that the pending change is part of. It is kept until the request finishes, so that KICK
+                  still recognizes the release after you revert it.
                 properties:
                   changesFrom:
-                    description: changesFrom is the earliest time of a change that
-                      belongs to the release. The latest is one quiet period after
-                      startedAt.
+                    description: |-
+                      changesFrom is the start of the period in which a change of a Secret or ConfigMap is treated as part of the release. The period ends
+                      one quiet period after startedAt.
                     format: date-time
                     type: string
                   podTemplateHash:
-                    description: podTemplateHash is the label rollouts-pod-template-hash
-                      of the release's Pods.
+                    description: podTemplateHash is the value of the label rollouts-pod-template-hash
+                      on the Pods of the release.
                     type: string
                   startedAt:
                     description: startedAt is when the release began.
@@ -230,28 +245,29 @@ spec:
                 - startedAt
                 type: object
               causes:
-                description: causes lists the changes the request is about, newest
-                  first, at most 16.
+                description: causes lists up to 16 changes that led to this request,
+                  newest first.
                 items:
-                  description: SourceChange is the last change of one source that
-                    concerns the workload.
+                  description: SourceChange is the most recent change of one source,
+                    such as a Secret or ConfigMap, that affects the workload.
                   properties:
                     changedAt:
-                      description: changedAt is when the content changed, on the API
-                        server's clock, with microseconds.
+                      description: changedAt is when the content changed, according
+                        to the API server's clock, with microsecond precision.
                       format: date-time
                       type: string
                     keys:
-                      description: keys lists up to 16 changed keys that the workload
-                        consumes. It is set only with granularity Key.
+                      description: 'keys lists up to 16 changed keys that the workload
+                        uses. It is set only with discovery.granularity: Key.'
                       items:
                         type: string
                       maxItems: 16
                       type: array
                       x-kubernetes-list-type: atomic
                     kind:
-                      description: 'kind of the source: Secret, ConfigMap or SecretProviderClass,
-                        or Manual for a restart that a person asked for.'
+                      description: 'kind is the kind of the object that changed: Secret,
+                        ConfigMap or SecretProviderClass. It is Manual for a manual
+                        restart.'
                       enum:
                       - Secret
                       - ConfigMap
@@ -259,8 +275,9 @@ spec:
                       - Manual
                       type: string
                     name:
-                      description: name of the source, in the request's namespace.
-                        For a restart by hand, the name of the user.
+                      description: name is the name of the object that changed, in
+                        the namespace of the request. For a manual restart, it is
+                        the name of the user.
                       type: string
                   required:
                   - changedAt
@@ -274,26 +291,29 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               causesOmitted:
-                description: causesOmitted counts the causes beyond those listed.
+                description: causesOmitted is the number of additional changes that
+                  are not listed in causes.
                 format: int32
                 type: integer
               certificate:
-                description: certificate is the certificate that the stale Pods run
-                  on, while a wait may keep a renewed one from them.
+                description: |-
+                  certificate is the old TLS certificate that the Pods are still using, while the restart that would load the renewed certificate may
+                  have to wait.
                 properties:
                   endsAt:
-                    description: endsAt is the end of the certificate's validity.
+                    description: endsAt is when the certificate expires.
                     format: date-time
                     type: string
                   kind:
-                    description: kind of the source.
+                    description: kind is the kind of the object that holds the certificate,
+                      such as Secret.
                     type: string
                   name:
-                    description: name of the source.
+                    description: name is the name of the object that holds the certificate.
                     type: string
                   warnedAt:
-                    description: warnedAt is when KICK found that the certificate
-                      may end before the restart runs.
+                    description: warnedAt is when KICK detected that the certificate
+                      may expire before the restart can run.
                     format: date-time
                     type: string
                 required:
@@ -303,13 +323,14 @@ spec:
                 type: object
               completedAt:
                 description: |-
-                  completedAt is when the request ended. KICK deletes the request after --request-ttl, or after --history-ttl if it has a history.
-                  A failed request stays until the workload is rolled out with the change.
+                  completedAt is when the request finished. KICK deletes a finished request after the time in the Helm chart value requestTTL, or in
+                  historyTTL if the request has a history. A failed request is kept until the workload has been rolled out with the change.
                 format: date-time
                 type: string
               conditions:
-                description: conditions always holds Ready, Reconciling, Stalled and
-                  Restarted.
+                description: |-
+                  conditions always contains Ready, Reconciling, Stalled and Restarted. Stalled is True when a problem needs manual action. Restarted
+                  is True after a completed restart, False if the restart failed or was not needed, and Unknown until the request finishes.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -369,26 +390,27 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               currentRollout:
-                description: currentRollout is the running restart in phase Executing,
-                  and the last rollout of the request in other phases.
+                description: |-
+                  currentRollout describes the restart that is in progress in the phase Executing. In other phases it describes the most recent rollout
+                  of the request.
                 properties:
                   attempts:
-                    description: attempts counts how often the stamp was issued again
-                      because somebody removed it.
+                    description: attempts is the number of times that KICK set the
+                      value in stamp again because a user or tool had removed it.
                     format: int32
                     type: integer
                   before:
-                    description: before describes the workload when the restart was
-                      decided.
+                    description: before records the health of the workload when KICK
+                      decided to restart it.
                     properties:
                       replicas:
-                        description: replicas is how many Pods should run.
+                        description: replicas is the desired number of Pods.
                         format: int32
                         type: integer
                       unready:
                         description: |-
-                          unready names the places of up to 64 Pods that are not ready: the node in a DaemonSet, and the Pod in a StatefulSet. The place of
-                          a Deployment's Pod, or of a Pod that does not exist, is empty.
+                          unready has one entry for each Pod that is not ready, up to 64. The entry is the node name for a DaemonSet, and the Pod name for a
+                          StatefulSet. It is an empty string for a Pod of a Deployment, and for a Pod that does not exist.
                         items:
                           maxLength: 253
                           type: string
@@ -399,33 +421,36 @@ spec:
                     - replicas
                     type: object
                   canary:
-                    description: canary says for which change this restart goes first,
-                      and why. It is empty if no workload waits for it.
+                    description: |-
+                      canary describes the change for which this workload restarts first, and why it was chosen as the canary. It is empty if no other
+                      workload waits for this restart.
                     type: string
                   covers:
-                    description: covers lists the newest 256 changes that KICK knew
-                      when it decided. The Pods of this rollout carry at least this
-                      content.
+                    description: |-
+                      covers lists the changes that KICK knew of when it decided on this rollout, up to the newest 256. The Pods of this rollout have that
+                      content or newer content.
                     items:
-                      description: SourceChange is the last change of one source that
-                        concerns the workload.
+                      description: SourceChange is the most recent change of one source,
+                        such as a Secret or ConfigMap, that affects the workload.
                       properties:
                         changedAt:
-                          description: changedAt is when the content changed, on the
-                            API server's clock, with microseconds.
+                          description: changedAt is when the content changed, according
+                            to the API server's clock, with microsecond precision.
                           format: date-time
                           type: string
                         keys:
-                          description: keys lists up to 16 changed keys that the workload
-                            consumes. It is set only with granularity Key.
+                          description: 'keys lists up to 16 changed keys that the
+                            workload uses. It is set only with discovery.granularity:
+                            Key.'
                           items:
                             type: string
                           maxItems: 16
                           type: array
                           x-kubernetes-list-type: atomic
                         kind:
-                          description: 'kind of the source: Secret, ConfigMap or SecretProviderClass,
-                            or Manual for a restart that a person asked for.'
+                          description: 'kind is the kind of the object that changed:
+                            Secret, ConfigMap or SecretProviderClass. It is Manual
+                            for a manual restart.'
                           enum:
                           - Secret
                           - ConfigMap
@@ -433,8 +458,9 @@ spec:
                           - Manual
                           type: string
                         name:
-                          description: name of the source, in the request's namespace.
-                            For a restart by hand, the name of the user.
+                          description: name is the name of the object that changed,
+                            in the namespace of the request. For a manual restart,
+                            it is the name of the user.
                           type: string
                       required:
                       - changedAt
@@ -448,42 +474,46 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   coversThrough:
-                    description: coversThrough applies to the sources that do not
-                      fit into covers. The rollout covers their changes up to this
-                      time.
+                    description: coversThrough applies to sources that do not fit
+                      into covers. The rollout includes their changes up to this time.
                     format: date-time
                     type: string
                   draft:
-                    description: draft moves into status.history once the stamp is
-                      on the workload.
+                    description: draft is the history entry for this restart. KICK
+                      moves it to status.history once the value in stamp is set on
+                      the workload.
                     properties:
                       alsoAsked:
-                        description: alsoAsked lists the earlier restarts by hand
-                          that this restart served too, oldest first. Long reasons
-                          are cut.
+                        description: alsoAsked lists earlier requests for a manual
+                          restart that this restart also fulfilled, oldest first.
+                          Long reasons are truncated.
                         items:
-                          description: ManualRestart asks for a restart by hand.
+                          description: ManualRestart is a user's request to restart
+                            a workload.
                           properties:
                             clusterOverride:
                               description: |-
-                                clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
-                                clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                                clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
+                                on clusterkickpolicies. "kubectl kick restart --override" sets it if a policy requires it and you have that permission.
                               type: boolean
                             override:
                               description: |-
-                                override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
-                                The user needs the verb override on kickrequests. KICK ignores
-                                the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
-                                concurrent restarts still apply.
+                                override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
+                                It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
+                                checks for an Argo Rollout.
+
+                                To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
+                                permission. Defaults to false.
                               type: boolean
                             reason:
-                              description: reason explains the restart to later readers.
+                              description: reason is an optional note on why you requested
+                                the restart. It is kept in the restart history.
                               maxLength: 1024
                               type: string
                             requestedAt:
                               description: |-
-                                requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-                                that were created later need no restart. Set a later time to ask again.
+                                requestedAt is when you requested the restart. It must have six fractional digits and be within five minutes of the current time.
+                                Pods that were created after this time do not need a restart. To request another restart, set a later time.
 
                                 Example: 2026-08-06T08:20:00.000000Z
                               format: date-time
@@ -491,8 +521,9 @@ spec:
                               pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                               type: string
                             requestedBy:
-                              description: requestedBy is the name of the user who
-                                asks. The webhook refuses any other name.
+                              description: |-
+                                requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
+                                which "kubectl auth whoami" shows.
                               maxLength: 512
                               minLength: 1
                               type: string
@@ -504,31 +535,34 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       endedAt:
-                        description: endedAt is when the restart got its result.
+                        description: endedAt is when the restart finished with its
+                          result.
                         format: date-time
                         type: string
                       expiry:
-                        description: expiry is set if schedule.expiry let the restart
-                          pass closed windows.
+                        description: expiry is set if the restart bypassed closed
+                          windows because a certificate was about to expire. See schedule.expiry
+                          of the policy.
                         properties:
                           certificate:
-                            description: certificate is the certificate that the Pods
-                              ran on.
+                            description: certificate is the expiring certificate that
+                              the Pods were using.
                             properties:
                               endsAt:
-                                description: endsAt is the end of the certificate's
-                                  validity.
+                                description: endsAt is when the certificate expires.
                                 format: date-time
                                 type: string
                               kind:
-                                description: kind of the source.
+                                description: kind is the kind of the object that holds
+                                  the certificate, such as Secret.
                                 type: string
                               name:
-                                description: name of the source.
+                                description: name is the name of the object that holds
+                                  the certificate.
                                 type: string
                               warnedAt:
-                                description: warnedAt is when KICK found that the
-                                  certificate may end before the restart runs.
+                                description: warnedAt is when KICK detected that the
+                                  certificate may expire before the restart can run.
                                 format: date-time
                                 type: string
                             required:
@@ -537,8 +571,8 @@ spec:
                             - name
                             type: object
                           policies:
-                            description: policies names up to four policies whose
-                              windows were closed, each with its kind.
+                            description: policies lists up to four policies whose
+                              windows were closed, as kind/name, such as KickPolicy/nights.
                             items:
                               type: string
                             maxItems: 4
@@ -549,34 +583,37 @@ spec:
                         - policies
                         type: object
                       failure:
-                        description: failure is the beginning of the message with
-                          which the request failed. It stays if the restart succeeds
-                          after all.
+                        description: failure is the beginning of the failure message.
+                          It is kept even if the restart succeeds later.
                         type: string
                       manual:
-                        description: manual says who asked for the restart, and why.
-                          Its override is true only if KICK honored the override.
+                        description: |-
+                          manual records who requested the restart and why, if it was a manual restart. manual.override is true only if KICK honored the
+                          override.
                         properties:
                           clusterOverride:
                             description: |-
-                              clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
-                              clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                              clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
+                              on clusterkickpolicies. "kubectl kick restart --override" sets it if a policy requires it and you have that permission.
                             type: boolean
                           override:
                             description: |-
-                              override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
-                              The user needs the verb override on kickrequests. KICK ignores
-                              the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
-                              concurrent restarts still apply.
+                              override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
+                              It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
+                              checks for an Argo Rollout.
+
+                              To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
+                              permission. Defaults to false.
                             type: boolean
                           reason:
-                            description: reason explains the restart to later readers.
+                            description: reason is an optional note on why you requested
+                              the restart. It is kept in the restart history.
                             maxLength: 1024
                             type: string
                           requestedAt:
                             description: |-
-                              requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-                              that were created later need no restart. Set a later time to ask again.
+                              requestedAt is when you requested the restart. It must have six fractional digits and be within five minutes of the current time.
+                              Pods that were created after this time do not need a restart. To request another restart, set a later time.
 
                               Example: 2026-08-06T08:20:00.000000Z
                             format: date-time
@@ -584,8 +621,9 @@ spec:
                             pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                             type: string
                           requestedBy:
-                            description: requestedBy is the name of the user who asks.
-                              The webhook refuses any other name.
+                            description: |-
+                              requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
+                              which "kubectl auth whoami" shows.
                             maxLength: 512
                             minLength: 1
                             type: string
@@ -594,22 +632,25 @@ spec:
                         - requestedBy
                         type: object
                       proceeded:
-                        description: 'proceeded lists up to four canaries that count
-                          as passed by a person''s word: those that this restart followed,
-                          or its own workload.'
+                        description: |-
+                          proceeded lists up to four canaries that a user marked as passed with "kubectl kick proceed". Each entry is either a canary that this
+                          restart waited for, or this workload itself.
                         items:
-                          description: CanaryPassage says who let workloads go on
-                            without the success of their canary.
+                          description: CanaryPassage records who allowed workloads
+                            to restart although their canary had not succeeded.
                           properties:
                             canary:
-                              description: canary is the workload, such as deployment/web.
-                                A canary of another namespace is not named.
+                              description: canary is the canary workload, such as
+                                deployment/web. If the canary is in another namespace,
+                                its name is not shown.
                               type: string
                             override:
-                              description: override is true if the user gave an override.
+                              description: override is true if the user set an override,
+                                for example with "kubectl kick proceed --override".
                               type: boolean
                             requestedBy:
-                              description: requestedBy is the name of the user.
+                              description: requestedBy is the name of the user who
+                                allowed the restarts.
                               type: string
                           required:
                           - canary
@@ -620,44 +661,47 @@ spec:
                         x-kubernetes-list-type: atomic
                       replacedRestartAt:
                         description: |-
-                          replacedRestartAt is the time for which somebody had scheduled a restart of the Argo Rollout. KICK has overwritten that value of
-                          spec.restartAt, so the scheduled restart does not happen.
+                          replacedRestartAt is the future time that spec.restartAt of the Argo Rollout held before KICK overwrote it. The restart that was
+                          scheduled for that time no longer happens.
                         type: string
                       result:
                         description: |-
-                          result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
-                          It is empty while the restart is under way.
+                          result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved. It
+                          is empty while the restart is in progress.
                         type: string
                       served:
-                        description: served is true if a Pod was available when the
-                          restart succeeded. The rollout of a workload without Pods
-                          proves nothing.
+                        description: |-
+                          served is true if at least one Pod was available when the restart succeeded. A restart without Pods does not show that the new
+                          content works.
                         type: boolean
                       sources:
-                        description: sources lists the newest four changes that the
-                          Pods lacked, without their keys.
+                        description: |-
+                          sources lists the changes that caused the restart: up to four of the newest changes that the Pods did not have. Changed keys are not
+                          listed.
                         items:
-                          description: SourceChange is the last change of one source
-                            that concerns the workload.
+                          description: SourceChange is the most recent change of one
+                            source, such as a Secret or ConfigMap, that affects the
+                            workload.
                           properties:
                             changedAt:
                               description: changedAt is when the content changed,
-                                on the API server's clock, with microseconds.
+                                according to the API server's clock, with microsecond
+                                precision.
                               format: date-time
                               type: string
                             keys:
-                              description: keys lists up to 16 changed keys that the
-                                workload consumes. It is set only with granularity
-                                Key.
+                              description: 'keys lists up to 16 changed keys that
+                                the workload uses. It is set only with discovery.granularity:
+                                Key.'
                               items:
                                 type: string
                               maxItems: 16
                               type: array
                               x-kubernetes-list-type: atomic
                             kind:
-                              description: 'kind of the source: Secret, ConfigMap
-                                or SecretProviderClass, or Manual for a restart that
-                                a person asked for.'
+                              description: 'kind is the kind of the object that changed:
+                                Secret, ConfigMap or SecretProviderClass. It is Manual
+                                for a manual restart.'
                               enum:
                               - Secret
                               - ConfigMap
@@ -665,8 +709,9 @@ spec:
                               - Manual
                               type: string
                             name:
-                              description: name of the source, in the request's namespace.
-                                For a restart by hand, the name of the user.
+                              description: name is the name of the object that changed,
+                                in the namespace of the request. For a manual restart,
+                                it is the name of the user.
                               type: string
                           required:
                           - changedAt
@@ -677,26 +722,30 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       sourcesOmitted:
-                        description: sourcesOmitted counts the changes beyond those
-                          listed.
+                        description: sourcesOmitted is the number of additional changes
+                          that are not listed in sources.
                         format: int32
                         type: integer
                       startedAt:
-                        description: startedAt is when KICK stamped the Pod template.
+                        description: startedAt is when KICK triggered the restart
+                          by setting the restartedAt annotation, or spec.restartAt
+                          of an Argo Rollout.
                         format: date-time
                         type: string
                       waited:
-                        description: waited says what held the restart back.
+                        description: waited records why the restart had to wait, and
+                          since when.
                         properties:
                           reasons:
-                            description: reasons lists each reason to wait once, in
-                              the order of their first appearance.
+                            description: reasons lists each reason for waiting once,
+                              such as OutsideSchedule, in the order in which the reasons
+                              first appeared.
                             items:
                               type: string
                             type: array
                             x-kubernetes-list-type: atomic
                           since:
-                            description: since is when the first wait began.
+                            description: since is when the restart first had to wait.
                             format: date-time
                             type: string
                         required:
@@ -707,25 +756,28 @@ spec:
                     - startedAt
                     type: object
                   issued:
-                    description: issued is true once KICK has seen the stamp on the
-                      workload. If the stamp is missing later, somebody removed it.
+                    description: issued is true once KICK has seen the value in stamp
+                      on the workload. If the value is missing later, a user or tool
+                      removed it.
                     type: boolean
                   manual:
-                    description: manual is true if spec.manual asked for this restart.
+                    description: manual is true if this restart was requested through
+                      spec.manual.
                     type: boolean
                   replacedAt:
                     description: |-
-                      replacedAt is when all new Pods had taken over while old Pods were still shutting down. The field is absent if the old Pods
-                      ended promptly.
+                      replacedAt is when all new Pods had taken over while old Pods were still terminating. It is absent if the old Pods terminated
+                      promptly.
                     format: date-time
                     type: string
                   revision:
-                    description: revision is the ReplicaSet or ControllerRevision
-                      of this rollout, known once it is complete.
+                    description: revision identifies the ReplicaSet or ControllerRevision
+                      of this rollout. It is set once the rollout is complete.
                     type: string
                   silentNodes:
-                    description: silentNodes names up to 256 nodes that were not ready
-                      when the request ended. An old Pod may still run there.
+                    description: silentNodes lists up to 256 nodes that were not ready
+                      when the request finished. An old Pod may still be running on
+                      these nodes.
                     items:
                       type: string
                     maxItems: 256
@@ -733,113 +785,122 @@ spec:
                     x-kubernetes-list-type: atomic
                   soaking:
                     description: soaking is true until the new Pods of a canary have
-                      stayed ready for restart.canarySoak.
+                      stayed ready for the policy's restart.canarySoak.
                     type: boolean
                   stamp:
                     description: |-
-                      stamp is the value that KICK issues: the restartedAt annotation, RFC 3339 with nanoseconds, or spec.restartAt of an Argo Rollout.
-                      Empty when the Pods were found to carry the change without a restart by KICK.
+                      stamp is the value that KICK sets to trigger the restart: the restartedAt annotation (RFC 3339 with nanoseconds), or spec.restartAt
+                      of an Argo Rollout. It is empty if the Pods were up to date without a restart by KICK.
                     type: string
                   startedAt:
                     description: |-
-                      startedAt is when the rollout began: when KICK wrote or found its stamp, or when a pause or OnDelete stopped holding the rollout.
-                      Until issued is true, it is the time of the decision. Without a stamp, it is when the Pods were judged.
+                      startedAt is when the rollout began: when KICK set the value in stamp or found it on the workload, or when a pause or the OnDelete
+                      strategy stopped blocking the rollout. Until issued is true, it is when KICK decided to restart. If stamp is empty, it is when KICK
+                      checked the Pods.
                     format: date-time
                     type: string
                   streak:
                     description: |-
-                      streak counts the restarts in a row, up to four, for sources that kept changing more often than the minimum interval. Each of them
-                      doubles the interval for such sources.
+                      streak counts consecutive restarts, up to four, for sources that keep changing more often than the minimum interval. Each of these
+                      restarts doubles the minimum interval for those sources.
                     format: int32
                     type: integer
                   streakWriters:
                     description: streakWriters names the sources that kept changing
-                      before this restart, and the field managers that write them.
+                      before this restart, and the field managers that write to them.
                     type: string
                   waitedFor:
                     description: |-
-                      waitedFor is the last reason that held this restart back, such as OutsideSchedule. It is empty if the restart waited only for
-                      the quiet period.
+                      waitedFor is the last reason why this restart had to wait, such as OutsideSchedule. It is empty if the restart waited only for the
+                      quiet period.
                     type: string
                 required:
                 - startedAt
                 type: object
               gate:
-                description: |-
-                  gate says what holds the restart back, while the phase is WaitingForGate, WaitingForOwner or
-                  WaitingForApplicationSync.
+                description: gate explains why the restart is waiting. It is set in
+                  the phases WaitingForGate, WaitingForOwner and WaitingForApplicationSync.
                 properties:
                   canary:
-                    description: canary is the workload that the restart waits for,
-                      such as deployment/web.
+                    description: canary is the workload that restarts first and that
+                      this restart waits for, such as deployment/web.
                     type: string
                   canaryUID:
                     description: |-
-                      canaryUID is the UID of that workload if it is in another namespace. The field canary is then empty, because the readers of this
-                      request may have no access to that namespace.
+                      canaryUID is the UID of the canary if the canary is in another namespace. The field canary is then empty, because users who can read
+                      this request may not have access to that namespace.
                     type: string
                   endsAt:
                     description: endsAt is when the quiet period or the minimum interval
-                      ends, RFC 3339 in UTC. A further change can move it.
+                      ends, as an RFC 3339 timestamp in UTC. Another change can postpone
+                      it.
                     type: string
                   message:
-                    description: message explains the wait.
+                    description: message is a human-readable explanation of why the
+                      restart is waiting.
                     type: string
                   overridable:
-                    description: overridable is true if a restart by hand with an
-                      override passes this check.
+                    description: overridable is true if "kubectl kick restart --override"
+                      bypasses this check.
                     type: boolean
                   policies:
                     description: |-
-                      policies names the policies that hold the restart, each with its kind, such as ClusterKickPolicy/freeze. For a limit on
-                      concurrent restarts, the message names the policy.
+                      policies lists the policies that block the restart, as kind/name, such as ClusterKickPolicy/freeze. If a concurrency limit blocks the
+                      restart, the policy is named in message instead.
                     items:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
                   reason:
-                    description: reason is the first check that blocks, also shown
-                      by the conditions.
+                    description: reason identifies the first check that blocks the
+                      restart, such as OutsideSchedule. The conditions show the same
+                      reason.
                     type: string
                   requeueAt:
                     description: |-
-                      requeueAt is the next instant at which the schedules of all policies are open, RFC 3339 in the time zone of the
-                      window that decides it. Absent when the gate does not wait for an instant.
+                      requeueAt is the next time at which the schedules of all policies allow a restart. It is an RFC 3339 timestamp in the time zone of
+                      the window that determines it. The field is absent if the restart is not waiting for a known opening time.
                     type: string
                 required:
                 - reason
                 type: object
               history:
-                description: history lists the last ten restarts, newest first.
+                description: history lists the last ten restarts of the workload by
+                  KICK, newest first.
                 items:
-                  description: RestartRecord describes one restart by KICK.
+                  description: RestartRecord describes one restart that KICK performed.
                   properties:
                     alsoAsked:
-                      description: alsoAsked lists the earlier restarts by hand that
-                        this restart served too, oldest first. Long reasons are cut.
+                      description: alsoAsked lists earlier requests for a manual restart
+                        that this restart also fulfilled, oldest first. Long reasons
+                        are truncated.
                       items:
-                        description: ManualRestart asks for a restart by hand.
+                        description: ManualRestart is a user's request to restart
+                          a workload.
                         properties:
                           clusterOverride:
                             description: |-
-                              clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
-                              clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                              clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
+                              on clusterkickpolicies. "kubectl kick restart --override" sets it if a policy requires it and you have that permission.
                             type: boolean
                           override:
                             description: |-
-                              override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
-                              The user needs the verb override on kickrequests. KICK ignores
-                              the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
-                              concurrent restarts still apply.
+                              override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
+                              It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
+                              checks for an Argo Rollout.
+
+                              To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
+                              permission. Defaults to false.
                             type: boolean
                           reason:
-                            description: reason explains the restart to later readers.
+                            description: reason is an optional note on why you requested
+                              the restart. It is kept in the restart history.
                             maxLength: 1024
                             type: string
                           requestedAt:
                             description: |-
-                              requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-                              that were created later need no restart. Set a later time to ask again.
+                              requestedAt is when you requested the restart. It must have six fractional digits and be within five minutes of the current time.
+                              Pods that were created after this time do not need a restart. To request another restart, set a later time.
 
                               Example: 2026-08-06T08:20:00.000000Z
                             format: date-time
@@ -847,8 +908,9 @@ spec:
                             pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                             type: string
                           requestedBy:
-                            description: requestedBy is the name of the user who asks.
-                              The webhook refuses any other name.
+                            description: |-
+                              requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
+                              which "kubectl auth whoami" shows.
                             maxLength: 512
                             minLength: 1
                             type: string
@@ -860,31 +922,33 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     endedAt:
-                      description: endedAt is when the restart got its result.
+                      description: endedAt is when the restart finished with its result.
                       format: date-time
                       type: string
                     expiry:
-                      description: expiry is set if schedule.expiry let the restart
-                        pass closed windows.
+                      description: expiry is set if the restart bypassed closed windows
+                        because a certificate was about to expire. See schedule.expiry
+                        of the policy.
                       properties:
                         certificate:
-                          description: certificate is the certificate that the Pods
-                            ran on.
+                          description: certificate is the expiring certificate that
+                            the Pods were using.
                           properties:
                             endsAt:
-                              description: endsAt is the end of the certificate's
-                                validity.
+                              description: endsAt is when the certificate expires.
                               format: date-time
                               type: string
                             kind:
-                              description: kind of the source.
+                              description: kind is the kind of the object that holds
+                                the certificate, such as Secret.
                               type: string
                             name:
-                              description: name of the source.
+                              description: name is the name of the object that holds
+                                the certificate.
                               type: string
                             warnedAt:
-                              description: warnedAt is when KICK found that the certificate
-                                may end before the restart runs.
+                              description: warnedAt is when KICK detected that the
+                                certificate may expire before the restart can run.
                               format: date-time
                               type: string
                           required:
@@ -893,8 +957,8 @@ spec:
                           - name
                           type: object
                         policies:
-                          description: policies names up to four policies whose windows
-                            were closed, each with its kind.
+                          description: policies lists up to four policies whose windows
+                            were closed, as kind/name, such as KickPolicy/nights.
                           items:
                             type: string
                           maxItems: 4
@@ -905,34 +969,37 @@ spec:
                       - policies
                       type: object
                     failure:
-                      description: failure is the beginning of the message with which
-                        the request failed. It stays if the restart succeeds after
-                        all.
+                      description: failure is the beginning of the failure message.
+                        It is kept even if the restart succeeds later.
                       type: string
                     manual:
-                      description: manual says who asked for the restart, and why.
-                        Its override is true only if KICK honored the override.
+                      description: |-
+                        manual records who requested the restart and why, if it was a manual restart. manual.override is true only if KICK honored the
+                        override.
                       properties:
                         clusterOverride:
                           description: |-
-                            clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
-                            clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                            clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
+                            on clusterkickpolicies. "kubectl kick restart --override" sets it if a policy requires it and you have that permission.
                           type: boolean
                         override:
                           description: |-
-                            override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
-                            The user needs the verb override on kickrequests. KICK ignores
-                            the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
-                            concurrent restarts still apply.
+                            override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
+                            It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
+                            checks for an Argo Rollout.
+
+                            To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
+                            permission. Defaults to false.
                           type: boolean
                         reason:
-                          description: reason explains the restart to later readers.
+                          description: reason is an optional note on why you requested
+                            the restart. It is kept in the restart history.
                           maxLength: 1024
                           type: string
                         requestedAt:
                           description: |-
-                            requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-                            that were created later need no restart. Set a later time to ask again.
+                            requestedAt is when you requested the restart. It must have six fractional digits and be within five minutes of the current time.
+                            Pods that were created after this time do not need a restart. To request another restart, set a later time.
 
                             Example: 2026-08-06T08:20:00.000000Z
                           format: date-time
@@ -940,8 +1007,9 @@ spec:
                           pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                           type: string
                         requestedBy:
-                          description: requestedBy is the name of the user who asks.
-                            The webhook refuses any other name.
+                          description: |-
+                            requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
+                            which "kubectl auth whoami" shows.
                           maxLength: 512
                           minLength: 1
                           type: string
@@ -950,22 +1018,25 @@ spec:
                       - requestedBy
                       type: object
                     proceeded:
-                      description: 'proceeded lists up to four canaries that count
-                        as passed by a person''s word: those that this restart followed,
-                        or its own workload.'
+                      description: |-
+                        proceeded lists up to four canaries that a user marked as passed with "kubectl kick proceed". Each entry is either a canary that this
+                        restart waited for, or this workload itself.
                       items:
-                        description: CanaryPassage says who let workloads go on without
-                          the success of their canary.
+                        description: CanaryPassage records who allowed workloads to
+                          restart although their canary had not succeeded.
                         properties:
                           canary:
-                            description: canary is the workload, such as deployment/web.
-                              A canary of another namespace is not named.
+                            description: canary is the canary workload, such as deployment/web.
+                              If the canary is in another namespace, its name is not
+                              shown.
                             type: string
                           override:
-                            description: override is true if the user gave an override.
+                            description: override is true if the user set an override,
+                              for example with "kubectl kick proceed --override".
                             type: boolean
                           requestedBy:
-                            description: requestedBy is the name of the user.
+                            description: requestedBy is the name of the user who allowed
+                              the restarts.
                             type: string
                         required:
                         - canary
@@ -976,43 +1047,46 @@ spec:
                       x-kubernetes-list-type: atomic
                     replacedRestartAt:
                       description: |-
-                        replacedRestartAt is the time for which somebody had scheduled a restart of the Argo Rollout. KICK has overwritten that value of
-                        spec.restartAt, so the scheduled restart does not happen.
+                        replacedRestartAt is the future time that spec.restartAt of the Argo Rollout held before KICK overwrote it. The restart that was
+                        scheduled for that time no longer happens.
                       type: string
                     result:
                       description: |-
-                        result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved.
-                        It is empty while the restart is under way.
+                        result is Succeeded, Superseded (another rollout took over), RolloutFailed, RolloutDeadlineExceeded, RolledBack or StampRemoved. It
+                        is empty while the restart is in progress.
                       type: string
                     served:
-                      description: served is true if a Pod was available when the
-                        restart succeeded. The rollout of a workload without Pods
-                        proves nothing.
+                      description: |-
+                        served is true if at least one Pod was available when the restart succeeded. A restart without Pods does not show that the new
+                        content works.
                       type: boolean
                     sources:
-                      description: sources lists the newest four changes that the
-                        Pods lacked, without their keys.
+                      description: |-
+                        sources lists the changes that caused the restart: up to four of the newest changes that the Pods did not have. Changed keys are not
+                        listed.
                       items:
-                        description: SourceChange is the last change of one source
-                          that concerns the workload.
+                        description: SourceChange is the most recent change of one
+                          source, such as a Secret or ConfigMap, that affects the
+                          workload.
                         properties:
                           changedAt:
-                            description: changedAt is when the content changed, on
-                              the API server's clock, with microseconds.
+                            description: changedAt is when the content changed, according
+                              to the API server's clock, with microsecond precision.
                             format: date-time
                             type: string
                           keys:
-                            description: keys lists up to 16 changed keys that the
-                              workload consumes. It is set only with granularity Key.
+                            description: 'keys lists up to 16 changed keys that the
+                              workload uses. It is set only with discovery.granularity:
+                              Key.'
                             items:
                               type: string
                             maxItems: 16
                             type: array
                             x-kubernetes-list-type: atomic
                           kind:
-                            description: 'kind of the source: Secret, ConfigMap or
-                              SecretProviderClass, or Manual for a restart that a
-                              person asked for.'
+                            description: 'kind is the kind of the object that changed:
+                              Secret, ConfigMap or SecretProviderClass. It is Manual
+                              for a manual restart.'
                             enum:
                             - Secret
                             - ConfigMap
@@ -1020,8 +1094,9 @@ spec:
                             - Manual
                             type: string
                           name:
-                            description: name of the source, in the request's namespace.
-                              For a restart by hand, the name of the user.
+                            description: name is the name of the object that changed,
+                              in the namespace of the request. For a manual restart,
+                              it is the name of the user.
                             type: string
                         required:
                         - changedAt
@@ -1032,26 +1107,30 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     sourcesOmitted:
-                      description: sourcesOmitted counts the changes beyond those
-                        listed.
+                      description: sourcesOmitted is the number of additional changes
+                        that are not listed in sources.
                       format: int32
                       type: integer
                     startedAt:
-                      description: startedAt is when KICK stamped the Pod template.
+                      description: startedAt is when KICK triggered the restart by
+                        setting the restartedAt annotation, or spec.restartAt of an
+                        Argo Rollout.
                       format: date-time
                       type: string
                     waited:
-                      description: waited says what held the restart back.
+                      description: waited records why the restart had to wait, and
+                        since when.
                       properties:
                         reasons:
-                          description: reasons lists each reason to wait once, in
-                            the order of their first appearance.
+                          description: reasons lists each reason for waiting once,
+                            such as OutsideSchedule, in the order in which the reasons
+                            first appeared.
                           items:
                             type: string
                           type: array
                           x-kubernetes-list-type: atomic
                         since:
-                          description: since is when the first wait began.
+                          description: since is when the restart first had to wait.
                           format: date-time
                           type: string
                       required:
@@ -1065,8 +1144,9 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               latestObservedDependencyChange:
-                description: latestObservedDependencyChange is the latest change of
-                  any source in scope, with microseconds.
+                description: |-
+                  latestObservedDependencyChange is the time of the most recent change of any source that KICK tracks for this workload, with
+                  microsecond precision.
                 format: date-time
                 type: string
               observedGeneration:
@@ -1075,25 +1155,26 @@ spec:
                 format: int64
                 type: integer
               owner:
-                description: owner is the GitOps object that deploys the workload.
-                  It is set if a policy names a provider and KICK has found the object.
+                description: |-
+                  owner is the Argo CD or Flux object that deploys the workload. It is set if a policy sets gitOps.provider and KICK has found the
+                  object.
                 properties:
                   kind:
-                    description: 'kind of the object: Application, Kustomization or
-                      HelmRelease.'
+                    description: 'kind is the kind of the owner: Application, Kustomization
+                      or HelmRelease.'
                     type: string
                   name:
-                    description: name of the object.
+                    description: name is the name of the owner.
                     type: string
                   namespace:
-                    description: namespace of the object.
+                    description: namespace is the namespace of the owner.
                     type: string
                   project:
-                    description: project is the AppProject of an Application, whose
-                      sync windows count.
+                    description: project is the AppProject of an Argo CD Application.
+                      The sync windows of this project apply to restarts.
                     type: string
                   provider:
-                    description: 'provider is the tool: ArgoCD or Flux.'
+                    description: 'provider is the GitOps tool: ArgoCD or Flux.'
                     enum:
                     - None
                     - Auto
@@ -1107,8 +1188,9 @@ spec:
                 - provider
                 type: object
               phase:
-                description: phase is the state of the request. Succeeded, NoLongerRequired
-                  and Failed are terminal. A new change reopens a terminal request.
+                description: |-
+                  phase summarizes the state of the request. In Succeeded, NoLongerRequired and Failed, the request is finished. A new change or a
+                  manual restart reopens a finished request.
                 enum:
                 - Pending
                 - WaitingForGate
@@ -1122,53 +1204,56 @@ spec:
                 type: string
               progress:
                 description: |-
-                  progress records how far a long rollout has come, whether the request started the rollout or waits for it. The rollout deadline
-                  counts from the last step.
+                  progress records how far a long rollout has advanced, whether KICK started the rollout or is waiting for it. The policy's
+                  restart.rolloutDeadline counts from the last progress.
                 properties:
                   available:
                     description: available is the highest number of available Pods
-                      of the revision so far.
+                      of this revision that KICK has seen so far.
                     format: int32
                     type: integer
                   madeAt:
                     description: madeAt is when the rollout last made progress, accurate
-                      to a quarter of the rollout deadline.
+                      to a quarter of the policy's restart.rolloutDeadline.
                     format: date-time
                     type: string
                   remaining:
-                    description: remaining is the lowest number of Pods of former
-                      revisions so far.
+                    description: remaining is the lowest number of Pods of older revisions
+                      that KICK has seen so far.
                     format: int32
                     type: integer
                   replaced:
-                    description: replaced is the highest number of Pods of the revision
-                      so far.
+                    description: replaced is the highest number of Pods of this revision
+                      that KICK has seen so far.
                     format: int32
                     type: integer
                   revision:
-                    description: revision is the ReplicaSet or ControllerRevision
-                      that is rolled out.
+                    description: revision identifies the ReplicaSet or ControllerRevision
+                      that is being rolled out.
                     type: string
                 required:
                 - madeAt
                 - revision
                 type: object
               waitReported:
-                description: waitReported is true once the event KickDelayed has told
-                  the workload that its next restart waits for more than three minutes.
+                description: |-
+                  waitReported is true once KICK has emitted the event KickDelayed on the workload, which reports that the next restart waits for more
+                  than three minutes.
                 type: boolean
               waited:
-                description: waited says what has held the next restart back so far.
+                description: waited records why the next restart has had to wait so
+                  far, and since when.
                 properties:
                   reasons:
-                    description: reasons lists each reason to wait once, in the order
-                      of their first appearance.
+                    description: reasons lists each reason for waiting once, such
+                      as OutsideSchedule, in the order in which the reasons first
+                      appeared.
                     items:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
                   since:
-                    description: since is when the first wait began.
+                    description: since is when the restart first had to wait.
                     format: date-time
                     type: string
                 required:
@@ -1176,31 +1261,35 @@ spec:
                 - since
                 type: object
               wishes:
-                description: wishes lists the last ten restarts by hand that the next
-                  restart serves, oldest first. spec.manual holds only the newest.
+                description: |-
+                  wishes lists up to ten of the most recent requests for a manual restart that the next restart will fulfill, oldest first. spec.manual
+                  holds only the newest.
                 items:
-                  description: ManualRestart asks for a restart by hand.
+                  description: ManualRestart is a user's request to restart a workload.
                   properties:
                     clusterOverride:
                       description: |-
-                        clusterOverride extends override to the ClusterKickPolicies with overrideRight Cluster. The user needs the verb override on
-                        clusterkickpolicies. With --override the plugin sets the field for a user who has that right.
+                        clusterOverride extends override to ClusterKickPolicies that set overrideRight: Cluster. To set it, you need the RBAC verb "override"
+                        on clusterkickpolicies. "kubectl kick restart --override" sets it if a policy requires it and you have that permission.
                       type: boolean
                     override:
                       description: |-
-                        override lets the restart pass closed windows, GitOps checks, Helm, disruption budgets and canaries.
-                        The user needs the verb override on kickrequests. KICK ignores
-                        the field when it runs without the webhook that checks this right. A suspended or dry policy, a missing source and the limits on
-                        concurrent restarts still apply.
+                        override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
+                        It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
+                        checks for an Argo Rollout.
+
+                        To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
+                        permission. Defaults to false.
                       type: boolean
                     reason:
-                      description: reason explains the restart to later readers.
+                      description: reason is an optional note on why you requested
+                        the restart. It is kept in the restart history.
                       maxLength: 1024
                       type: string
                     requestedAt:
                       description: |-
-                        requestedAt is when the user asked for the restart. It needs six fractional digits and must be within five minutes of now. Pods
-                        that were created later need no restart. Set a later time to ask again.
+                        requestedAt is when you requested the restart. It must have six fractional digits and be within five minutes of the current time.
+                        Pods that were created after this time do not need a restart. To request another restart, set a later time.
 
                         Example: 2026-08-06T08:20:00.000000Z
                       format: date-time
@@ -1208,8 +1297,9 @@ spec:
                       pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{6}(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                       type: string
                     requestedBy:
-                      description: requestedBy is the name of the user who asks. The
-                        webhook refuses any other name.
+                      description: |-
+                        requestedBy is the Kubernetes user name of the user who requested the restart. The webhook rejects any name other than your own,
+                        which "kubectl auth whoami" shows.
                       maxLength: 512
                       minLength: 1
                       type: string
@@ -1227,7 +1317,7 @@ spec:
         type: object
         x-kubernetes-validations:
         - message: metadata.name must be the kind of the target in lower case, a hyphen,
-            and the name of the target
+            and the name of the target, such as deployment-web
           rule: size(self.spec.targetRef.kind) + 1 + size(self.spec.targetRef.name)
             > 253 || self.metadata.name == self.spec.targetRef.kind.lowerAscii() +
             '-' + self.spec.targetRef.name

@@ -30,8 +30,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          KickLedger holds the records of the sources of one namespace. Ledgers live in KICK's own namespace. Do not edit them. If a
-          ledger is deleted, KICK records its sources again and restarts no fresh workload.
+          KickLedger is KICK's internal record of the Secrets and ConfigMaps of one namespace. It holds keyed hashes and timestamps, and no
+          values. Ledgers are stored in the namespace that KICK runs in. Do not edit them. If you delete a ledger, KICK reads the Secrets and
+          ConfigMaps again, and does not restart workloads that are up to date according to their timestamps.
         properties:
           apiVersion:
             description: |-
@@ -51,13 +52,14 @@ spec:
           metadata:
             type: object
           records:
-            description: records, one per source.
+            description: records holds one record for each Secret or ConfigMap.
             items:
               type: string
             type: array
             x-kubernetes-list-type: atomic
           sourceNamespace:
-            description: sourceNamespace is the namespace of the recorded sources.
+            description: sourceNamespace is the namespace of the recorded Secrets
+              and ConfigMaps.
             minLength: 1
             type: string
         required:

@@ -44,8 +44,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          KickNotification sends a message when a restart in its namespace waits too long, succeeds or fails. KICK sends each message at
-          least once. A repeated message keeps its id.
+          KickNotification sends a message to a webhook URL, such as a Slack channel's, when a restart in its namespace waits too long, succeeds
+          or fails. Delivery is at least once. A repeated message has the same id, so that the receiver can drop duplicates.
         properties:
           apiVersion:
             description: |-
@@ -65,13 +65,16 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec selects the events to report and names the receiver.
+            description: spec defines which events to report and where to send them.
             properties:
               events:
-                description: events lists the events to report, for all requests of
-                  the namespace.
+                description: |-
+                  events lists the events to report, for all KickRequests in the namespace. Succeeded and Failed report the result of a restart.
+                  WaitingTooLong reports a request that has been open for waitingThreshold, or whose Pods use a certificate that expires before the
+                  next window opens.
                 items:
-                  description: NotificationEvent is an occasion for a message.
+                  description: NotificationEvent is an event that KICK can send a
+                    notification about.
                   enum:
                   - WaitingTooLong
                   - Succeeded
@@ -83,7 +86,9 @@ spec:
                 x-kubernetes-list-type: set
               format:
                 default: JSON
-                description: 'format of the messages: JSON, CloudEvents or Slack.'
+                description: |-
+                  format is the format of the message body: JSON, CloudEvents (1.0, structured mode) or Slack (for incoming webhooks of Slack and
+                  compatible tools). Defaults to JSON.
                 enum:
                 - JSON
                 - CloudEvents
@@ -91,12 +96,14 @@ spec:
                 type: string
               secretRef:
                 description: |-
-                  secretRef names a Secret in the same namespace. Its key url holds the address of the receiver. Its optional key headers holds
-                  one "Name: value" per line. The Secret needs the label kick.dev/notification: "true", unless KICK's administrator permits it
-                  otherwise. The administrator also has to permit the host.
+                  secretRef refers to a Secret in the same namespace that holds the receiver's address in the key "url". The optional key "headers"
+                  holds HTTP headers, one "Name: value" per line.
+
+                  The Secret must have the label kick.dev/notification: "true", unless your KICK administrator has allowed the Secret in another way.
+                  The host of the URL must be allowed by the Helm chart value notifications.allowedHosts.
                 properties:
                   name:
-                    description: name of the Secret.
+                    description: name is the name of the Secret.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -106,7 +113,7 @@ spec:
               waitingThreshold:
                 default: 1h
                 description: |-
-                  waitingThreshold is how long a request may be open before KICK reports WaitingTooLong. The minimum is 1m.
+                  waitingThreshold is how long a KickRequest may be open before KICK reports WaitingTooLong. Defaults to 1h, and must be at least 1m.
 
                   Example: 30m
                 maxLength: 32
@@ -124,11 +131,12 @@ spec:
             - secretRef
             type: object
           status:
-            description: status is written by KICK alone.
+            description: status reports whether messages are being delivered. Only
+              KICK writes it.
             properties:
               conditions:
-                description: conditions always holds Ready, Reconciling and Stalled.
-                  They show no content of the Secret.
+                description: conditions always contains Ready, Reconciling and Stalled.
+                  The conditions never show the content of the Secret.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -188,20 +196,21 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               lastTest:
-                description: lastTest is the result of the latest test message.
+                description: lastTest is the result of the latest test message. You
+                  can send one with "kubectl kick test-notification".
                 properties:
                   delivered:
-                    description: delivered is true if the receiver took the message.
+                    description: delivered is true if the receiver accepted the message.
                     type: boolean
                   failure:
-                    description: failure says why the message was not delivered.
+                    description: failure explains why the message was not delivered.
                     type: string
                   id:
                     description: id is the value of the annotation kick.dev/test-message
-                      that asked for the test.
+                      that requested the test.
                     type: string
                   time:
-                    description: time is when KICK made the test.
+                    description: time is when KICK ran the test.
                     format: date-time
                     type: string
                 required:
@@ -215,18 +224,18 @@ spec:
                 format: int64
                 type: integer
               pause:
-                description: pause is set while the receiver has asked KICK to send
-                  nothing.
+                description: pause is set while KICK is not sending messages because
+                  the receiver asked it to stop.
                 properties:
                   secretVersion:
                     description: |-
-                      secretVersion is the resourceVersion of the Secret that named the receiver. After a restart of KICK the pause holds for
-                      this version alone.
+                      secretVersion is the resourceVersion of the Secret that held the receiver's URL. After KICK itself restarts, the pause continues only
+                      if the Secret still has this version.
                     type: string
                   until:
                     description: |-
-                      until is when KICK sends the next message. It is absent if the receiver is gone. KICK then sends nothing until the notification
-                      or the content of its Secret changes.
+                      until is when KICK resumes sending. It is absent if the receiver reported that it no longer exists. KICK then sends nothing until you
+                      change the KickNotification or the content of its Secret.
                     format: date-time
                     type: string
                 required:

@@ -58,8 +58,9 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: KickPolicy selects workloads that KICK restarts when the content
-          of a Secret or ConfigMap they consume changes.
+        description: |-
+          KickPolicy selects workloads in its namespace that KICK restarts when the content of a Secret or ConfigMap that they use changes. It
+          also defines when those restarts may run.
         properties:
           apiVersion:
             description: |-
@@ -79,26 +80,29 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec selects workloads and says when they may restart.
+            description: spec selects workloads and defines when they may restart.
             properties:
               adoption:
                 description: |-
-                  adoption says how KICK takes the running Pods when it first meets a workload or a source. Restart restarts the workload unless its
-                  Pods provably have the content. Trust assumes that they have the content that KICK finds at its first read of a source, and acts
-                  on every change of that content, including those during KICK's downtime.
-                  Trust applies if every policy that manages the workload says so. The default is Restart.
+                  adoption controls what KICK assumes about Pods that were already running when KICK first sees a workload or a source (a Secret or
+                  ConfigMap), for example when you create the policy. With Restart, the default, KICK restarts the workload unless timestamps show that
+                  its Pods are up to date.
+
+                  With Trust, KICK assumes that the Pods have the content that it finds at its first read of a source. Every later change still
+                  triggers a restart, including changes made while KICK is down. Trust applies only if every policy that manages the workload sets it.
                 enum:
                 - Restart
                 - Trust
                 type: string
               discovery:
-                description: discovery selects the workloads to manage and the sources
-                  whose changes count.
+                description: 'discovery selects the workloads that KICK manages, and
+                  their sources: the Secrets and ConfigMaps whose changes trigger
+                  a restart.'
                 properties:
                   dependencySelector:
                     description: |-
-                      dependencySelector narrows the Secrets and ConfigMaps whose changes count, by the labels of the Secret or
-                      ConfigMap. Without it every source that a selected workload consumes counts.
+                      dependencySelector selects the Secrets and ConfigMaps whose changes trigger a restart, by their labels. By default the selector
+                      matches every Secret and ConfigMap that a selected workload uses.
 
                       Example: {matchLabels: {tier: db}}
                     properties:
@@ -154,8 +158,9 @@ spec:
                     x-kubernetes-map-type: atomic
                   generatedSources:
                     description: |-
-                      generatedSources says whether a source counts whose controller also owns the workload. An operator that generates both usually
-                      reloads the source itself. The default is Follow.
+                      generatedSources controls restarts for a Secret or ConfigMap that has the same controller owner as the workload, for example when a
+                      database operator generates both. Such operators usually reload the configuration themselves. With Follow, the default, KICK restarts
+                      the workload when the object changes. With Ignore, KICK leaves the change to the operator.
                     enum:
                     - Follow
                     - Ignore
@@ -163,22 +168,27 @@ spec:
                   granularity:
                     default: Source
                     description: |-
-                      granularity says which changes of a source count. With Source, any change of content counts. With Key, only the keys that the
-                      workload consumes count. A workload names keys by secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of a
-                      mount. envFrom and a volume mounted as a whole consume every key. A source of more than 256 keys always counts as a whole.
+                      granularity controls which changes of a Secret or ConfigMap trigger a restart. With Source, the default, any change of its content
+                      does. With Key, only changes of the keys that the workload uses do. For example, a workload that reads only the key "password" does
+                      not restart when the key "url" changes.
+
+                      A workload uses individual keys through secretKeyRef, configMapKeyRef, the items of a volume, or the subPath of a mount. With
+                      envFrom, or a volume that is mounted as a whole, it uses every key. For a Secret or ConfigMap with more than 256 keys, any change
+                      triggers a restart.
                     enum:
                     - Source
                     - Key
                     type: string
                   honor:
                     description: |-
-                      honor narrows the policy to the workloads that the annotations of these tools switch on, and to the sources that those annotations
-                      name. The selectors still apply.
+                      honor makes KICK read the annotations of Stakater Reloader or Wave. The policy then manages only the workloads that opt in with those
+                      annotations, and only for the Secrets and ConfigMaps that the annotations cover. The selectors still apply. By default the policy
+                      ignores the annotations of both tools.
 
                       Example: [Reloader, Wave]
                     items:
-                      description: Tool is another tool that restarts workloads, and
-                        is told so by annotations.
+                      description: Tool is another restart tool whose annotations
+                        KICK can read.
                       enum:
                       - Reloader
                       - Wave
@@ -189,12 +199,13 @@ spec:
                     x-kubernetes-list-type: set
                   kinds:
                     description: |-
-                      kinds lists the kinds of workloads to manage. The default is Deployment, StatefulSet and DaemonSet. Rollout, of Argo Rollouts, also
-                      needs the chart value argoRollouts.enabled.
+                      kinds lists the kinds of workloads to manage. Defaults to Deployment, StatefulSet and DaemonSet. To manage Argo Rollouts, add Rollout
+                      and install KICK with the Helm chart value argoRollouts.enabled=true.
 
                       Example: [Deployment, Rollout]
                     items:
-                      description: WorkloadKind is a kind of workload KICK restarts.
+                      description: WorkloadKind is a kind of workload that KICK can
+                        restart.
                       enum:
                       - Deployment
                       - StatefulSet
@@ -206,8 +217,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   reloader:
-                    description: reloader repeats the flags with which Reloader ran.
-                      It needs Reloader in honor.
+                    description: |-
+                      reloader holds the equivalents of Reloader's command-line flags. Set it if you ran Reloader with --auto-reload-all or with custom
+                      annotation names. It requires Reloader in honor.
                     properties:
                       annotations:
                         additionalProperties:
@@ -215,33 +227,35 @@ spec:
                           maxLength: 317
                           type: string
                         description: |-
-                          annotations maps the usual name of an annotation to the name that replaces it. The usual name then has no effect.
+                          annotations maps the standard name of a Reloader annotation to the custom name that you use instead. KICK then ignores the standard
+                          name.
 
                           Example: {reloader.stakater.com/auto: example.com/auto}
                         maxProperties: 16
                         type: object
                       autoReloadAll:
                         description: |-
-                          autoReloadAll also manages the workloads without annotations, as --auto-reload-all does. A workload opts out with
-                          reloader.stakater.com/auto: "false".
+                          autoReloadAll also manages workloads that have no Reloader annotation, like Reloader's flag --auto-reload-all. A workload can opt out
+                          with the annotation reloader.stakater.com/auto: "false". Defaults to false.
                         type: boolean
                     type: object
                   secretsStoreCSI:
                     description: |-
-                      secretsStoreCSI says whether a workload restarts when the Secrets Store CSI driver rotates the files of its Pods. Follow also needs
-                      the chart value secretsStoreCSI.enabled. The default is Ignore.
+                      secretsStoreCSI controls whether a workload restarts when the Secrets Store CSI driver rotates the files that its Pods mount. To turn
+                      these restarts on, set Follow and install KICK with the Helm chart value secretsStoreCSI.enabled=true. Defaults to Ignore.
                     enum:
                     - Follow
                     - Ignore
                     type: string
                   sourceKinds:
                     description: |-
-                      sourceKinds lists the kinds of sources whose changes count. The default is Secret and ConfigMap. It does not affect secretsStoreCSI.
+                      sourceKinds lists the kinds of objects whose changes trigger a restart. Defaults to both Secret and ConfigMap. The field does not
+                      affect secretsStoreCSI.
 
                       Example: [ConfigMap]
                     items:
-                      description: SourceKind is a kind of object whose content workloads
-                        consume.
+                      description: 'SourceKind is a kind of source: an object, such
+                        as a Secret or ConfigMap, whose changes trigger restarts.'
                       enum:
                       - Secret
                       - ConfigMap
@@ -252,8 +266,8 @@ spec:
                     x-kubernetes-list-type: set
                   workloadSelector:
                     description: |-
-                      workloadSelector selects workloads by their own labels, not by the labels of their Pods. Write {} to select every workload of the
-                      namespace.
+                      workloadSelector selects workloads by their own metadata.labels, not by the labels of their Pod template. Use {} to select every
+                      workload in the namespace.
 
                       Example: {matchLabels: {app: web}}
                     properties:
@@ -313,20 +327,23 @@ spec:
               dryRun:
                 default: false
                 description: |-
-                  dryRun shows which workloads KICK would restart, and restarts none. The request of a stale workload waits in phase
-                  WaitingForGate with reason DryRun, and continues as soon as dryRun is false. If a policy that is neither suspended nor dry
-                  selects the same workload, that policy decides. The guard of a dry policy only warns.
+                  dryRun shows which workloads KICK would restart, without restarting them. The KickRequest of a workload that needs a restart waits
+                  with the reason DryRun, and continues when you set dryRun to false. Defaults to false.
+
+                  If an active policy (neither suspended nor in dry-run mode) selects the same workload, the active policy decides. A policy in dry-run
+                  mode only warns about "kubectl rollout restart", even with guard: Enforce.
                 type: boolean
               gitOps:
                 default: {}
-                description: gitOps makes restarts wait for the tool that deploys
-                  the workload.
+                description: gitOps makes restarts wait for Argo CD or Flux. By default
+                  restarts wait for neither tool.
                 properties:
                   provider:
                     default: None
                     description: |-
-                      provider is the tool that deploys the workloads. With ArgoCD or Flux, each workload has to belong to exactly one object of that
-                      tool. Auto accepts either tool. A workload without such an owner waits. None turns the check off.
+                      provider is the GitOps tool that deploys the workloads. With ArgoCD, each workload must belong to exactly one Application. With Flux,
+                      it must belong to exactly one Kustomization or HelmRelease. Auto accepts either tool. This object is the workload's owner, and the
+                      restart of a workload without an owner waits. None, the default, turns the GitOps checks off.
                     enum:
                     - None
                     - Auto
@@ -336,18 +353,21 @@ spec:
                   requireReconciled:
                     default: true
                     description: |-
-                      requireReconciled makes restarts wait until the owner is in sync. With false, KICK ignores the sync state. The sync windows of
-                      an Argo CD project still apply.
+                      requireReconciled makes restarts wait until the Application, Kustomization or HelmRelease that owns the workload is in sync. If you
+                      set it to false, KICK ignores the sync status, but the sync windows of an Argo CD project still apply. Defaults to true.
                     type: boolean
                 type: object
               guard:
                 default: Enforce
                 description: |-
-                  guard applies when somebody other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the Pod template of a
-                  selected workload. Enforce refuses the write and explains how to ask KICK for a restart. Redirect takes the annotation out of the
-                  write, and KICK restarts the workload in the writer's name when its policies permit. Warn allows the write with a warning. Off
-                  allows the write. Every mode allows removing the annotation, and returning to the value of an existing revision (kubectl rollout
-                  undo). In YAML, "Off" needs its quotes.
+                  guard controls what the restart webhook does when anyone other than KICK sets the annotation kubectl.kubernetes.io/restartedAt on the
+                  Pod template of a selected workload, as "kubectl rollout restart" does.
+
+                  Enforce, the default, denies the update and explains how to request the restart from KICK. Redirect removes the new annotation from
+                  the update, and KICK restarts the workload on the user's behalf when the policies allow it. Warn allows the update with a warning.
+                  "Off" allows it silently (write the quotes in YAML).
+
+                  In every mode you can remove the annotation, or return to the value of an existing revision with "kubectl rollout undo".
                 enum:
                 - Enforce
                 - Redirect
@@ -356,13 +376,15 @@ spec:
                 type: string
               restart:
                 default: {}
-                description: restart sets the pace of restarts.
+                description: restart controls the timing and order of restarts.
                 properties:
                   canary:
                     description: |-
-                      canary is how many of the workloads that a change concerns restart first. The others follow when those have succeeded, and wait
-                      if one fails. The label kick.dev/canary: "true" puts a workload first. Otherwise KICK prefers Deployments with a rolling update,
-                      and then workloads with few Pods. By default all workloads restart at once.
+                      canary is the number of workloads that restart first when a change affects several workloads. The other workloads restart after these
+                      canaries have succeeded, and keep their old Pods if a canary fails. By default there are no canaries.
+
+                      To choose a canary yourself, give the workload the label kick.dev/canary: "true". Otherwise KICK prefers Deployments with a rolling
+                      update, and then workloads with fewer Pods.
 
                       Example: 1
                     format: int32
@@ -371,8 +393,9 @@ spec:
                     type: integer
                   canaryNamespaces:
                     description: |-
-                      canaryNamespaces selects, by their labels, the namespaces that supply the canaries of sharedSources. Workloads in other namespaces
-                      can then neither block a change nor pass it for the rest. By default every namespace of the policy can supply a canary.
+                      canaryNamespaces selects, by their labels, the namespaces from which KICK chooses the canaries for sharedSources. A workload in
+                      another namespace then cannot block or approve a change for the other namespaces. By default a canary can be in any namespace of the
+                      policy.
 
                       Example: {matchLabels: {stage: staging}}
                     properties:
@@ -429,8 +452,8 @@ spec:
                   canarySoak:
                     default: 15s
                     description: |-
-                      canarySoak is how long the new Pods of a canary have to stay ready, without a container restart, before the other workloads follow.
-                      With 0s they follow as soon as the canary's rollout is complete.
+                      canarySoak is the soak time: how long the new Pods of a canary must stay ready, without a container restart, before the other
+                      workloads restart. Defaults to 15s. With 0s the other workloads restart as soon as the canary's rollout is complete.
 
                       Example: 2m
                     maxLength: 32
@@ -442,32 +465,36 @@ spec:
                         *)+)$')
                   disruptionBudgets:
                     description: |-
-                      disruptionBudgets says whether restarts respect the PodDisruptionBudgets of their Pods. With Respect, the default, a restart waits
-                      while a budget has no room because Pods are missing, and the workloads of one budget restart one at a time.
+                      disruptionBudgets controls whether restarts wait for the PodDisruptionBudgets that select the workload's Pods. With Respect, the
+                      default, a restart waits while a budget allows no disruptions because Pods are missing or not ready, and workloads that share a
+                      budget restart one at a time. Ignore turns these checks off, if every policy of the workload sets it.
                     enum:
                     - Respect
                     - Ignore
                     type: string
                   downtime:
                     description: |-
-                      downtime says whether an Argo Rollout may restart if no Pod would serve meanwhile. Its controller starts no Pod ahead, so this
-                      concerns every Rollout with one replica. Accept applies if every policy that manages the workload says so. The default is Refuse.
+                      downtime controls whether KICK may restart an Argo Rollout if no Pod would be available during the restart. Argo Rollouts evicts a
+                      Pod before it starts the replacement, so this affects every Rollout with one replica. Refuse, the default, blocks such a restart.
+                      Accept allows it, if every policy that manages the workload sets Accept.
                     enum:
                     - Refuse
                     - Accept
                     type: string
                   helm:
                     description: |-
-                      helm says whether restarts wait for Helm. With Wait, the default, a restart waits until Helm has applied the manifests of the
-                      release that owns the workload. A change that belongs to a failed upgrade restarts nothing.
+                      helm controls whether restarts wait for the Helm release that owns the workload. With Wait, the default, a restart waits until Helm
+                      has applied the manifests of the release. If an upgrade changes a Secret or ConfigMap and fails before it applies the workload, KICK
+                      does not restart for that change. Ignore turns these checks off, if every policy of the workload sets it.
                     enum:
                     - Wait
                     - Ignore
                     type: string
                   maxConcurrent:
                     description: |-
-                      maxConcurrent is how many workloads of the policy may restart at the same time. A restart counts from its stamp until its
-                      last old Pod is gone. By default only the limit of the whole cluster applies (--max-concurrent-restarts).
+                      maxConcurrent is the maximum number of this policy's workloads that restart at the same time. A restart counts from when KICK
+                      triggers it until the last old Pod is gone. By default only the cluster-wide limit applies, which is the Helm chart value
+                      maxConcurrentRestarts.
 
                       Example: 5
                     format: int32
@@ -477,7 +504,8 @@ spec:
                   maxQuiet:
                     default: 60s
                     description: |-
-                      maxQuiet caps the wait for a quiet period. It counts from the first change.
+                      maxQuiet is the longest time that KICK waits for a quiet period while changes keep arriving, counted from the first change. Defaults
+                      to 60s.
 
                       Example: 5m
                     maxLength: 32
@@ -490,9 +518,10 @@ spec:
                   minInterval:
                     default: 30s
                     description: |-
-                      minInterval is the shortest time between two restarts of one workload. For a source that keeps changing more often than this, it
-                      doubles with each restart, up to ten times its value and at most an hour. Other changes do not wait for the longer interval.
-                      0s sets no limit.
+                      minInterval is the minimum time between two restarts of the same workload. Defaults to 30s. Set 0s to turn the limit off.
+
+                      If a Secret or ConfigMap keeps changing more often than this, the interval doubles with each restart, up to ten times minInterval and
+                      at most one hour. The longer interval does not delay restarts for other Secrets and ConfigMaps.
 
                       Example: 2m
                     maxLength: 32
@@ -505,8 +534,9 @@ spec:
                   quietPeriod:
                     default: 5s
                     description: |-
-                      quietPeriod is how long KICK waits after the last change, so that related changes lead to one restart. With 0s KICK acts at
-                      once. New Pods may then start before their kubelet has seen the change, and run with the old content.
+                      quietPeriod is how long KICK waits after the most recent change before it restarts a workload, so that related changes cause only one
+                      restart. Defaults to 5s. With 0s KICK restarts immediately, and new Pods may get the old content if their kubelet has not yet seen
+                      the change.
 
                       Example: 30s
                     maxLength: 32
@@ -519,9 +549,9 @@ spec:
                   rolloutDeadline:
                     default: 15m
                     description: |-
-                      rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After
-                      the deadline KICK's own restart fails, and somebody else's rollout no longer holds a restart back. A rollout that makes progress
-                      may take any time.
+                      rolloutDeadline is how long a rollout may go without progress, such as another Pod being replaced or becoming available. After this
+                      time, a restart by KICK is marked as failed, and KICK stops waiting for a rollout that it did not start. A rollout that keeps making
+                      progress has no time limit. Defaults to 15m.
 
                       Example: 1h
                     maxLength: 32
@@ -535,9 +565,9 @@ spec:
                         *)+)$')
                   sharedSources:
                     description: |-
-                      sharedSources names the Secrets and ConfigMaps that are copied between the namespaces of a ClusterKickPolicy. Copies with equal
-                      content count as one change, and its canaries are chosen among all those namespaces. The field needs canary. A KickPolicy cannot
-                      have it.
+                      sharedSources lists Secrets and ConfigMaps that are copied to several namespaces, such as a CA bundle. KICK treats copies with the
+                      same content as one change, and chooses its canaries from all namespaces of the policy. By default each namespace has its own
+                      canaries. The field requires canary, and is valid only in a ClusterKickPolicy.
 
                       Example: [configmap/ca-bundle, secret/registry]
                     items:
@@ -548,13 +578,15 @@ spec:
                     x-kubernetes-list-type: atomic
                 type: object
               schedule:
-                description: schedule says when restarts may run. Without windows
-                  they may run at any time.
+                description: schedule limits restarts to maintenance windows, or forbids
+                  them during a freeze. By default this policy allows restarts at
+                  any time.
                 properties:
                   expiry:
                     description: |-
-                      expiry lets a restart pass the closed windows of this policy so long before the certificate ends that the Pods run on. It applies
-                      if the key tls.crt of a source holds a certificate that ends later. By default KICK only warns.
+                      expiry allows a restart outside the windows of this policy if the TLS certificate that the Pods are using expires within this time.
+                      It applies when the key tls.crt of a Secret or ConfigMap already holds a renewed certificate that expires later. It does not bypass
+                      the windows of other policies or of Argo CD. By default KICK waits for the window, and only warns about the expiry.
 
                       Example: 24h
                     maxLength: 32
@@ -566,19 +598,20 @@ spec:
                         *)+)$')
                   windows:
                     description: |-
-                      windows permit or forbid restarts while they are active. As soon as one Allow window is listed, restarts may run
-                      only while an Allow window is active; with Deny windows alone they may run at any other time. A Deny window
-                      always wins.
+                      windows lists the periods in which restarts are allowed or denied. If you list any Allow window, restarts run only while an Allow
+                      window is active. If you list only Deny windows, restarts run at any other time. When both kinds are active, Deny wins. By default
+                      restarts may run at any time.
                     items:
-                      description: Window is a span of time. With cron and duration
-                        it recurs. With from and until it happens once, as a freeze
-                        does.
+                      description: |-
+                        Window is a period of time. Set cron and duration for a recurring window, such as a nightly maintenance window. Set from and until for a
+                        one-time window, such as a holiday freeze.
                       properties:
                         cron:
                           description: |-
-                            cron says when the window begins, in the five fields of cron: minute, hour, day of month, month, day of week. If
-                            both days are restricted, either may match. Days of the week are names, or 0 to 7, where both 0 and 7 are Sunday. @hourly,
-                            @daily, @weekly, @monthly and @yearly work too.
+                            cron is when a recurring window starts, as a cron expression with five fields: minute, hour, day of month, month and day of week. If
+                            you restrict both the day of month and the day of week, a day that matches either one counts. Write days of the week as names or as 0
+                            to 7, where both 0 and 7 are Sunday. You can also use @hourly, @daily, @weekly, @monthly and @yearly. The following example starts at
+                            02:00 from Monday to Friday.
 
                             Example: 0 2 * * 1-5
                           maxLength: 256
@@ -586,8 +619,8 @@ spec:
                           type: string
                         duration:
                           description: |-
-                            duration is how long the window lasts, in elapsed time, with the units w, d, h, m and s. A day is 24 hours. It is required with
-                            cron, and may take the place of until.
+                            duration is how long the window lasts, with the units w, d, h, m and s. It is elapsed time, so a day is always 24 hours. It is
+                            required with cron. In a one-time window, you can use it instead of until.
 
                             Example: 2h30m
                           maxLength: 32
@@ -601,16 +634,16 @@ spec:
                             rule: '!self.matches(''^[^1-9]*0[^1-9]*$'')'
                         from:
                           description: |-
-                            from is the first day of a window that happens once, or its start with a time of day, such as "2026-12-20 18:00". A window with
-                            until alone has begun already.
+                            from is when a one-time window starts: a date, which means 00:00 on that day, or a date and time such as "2026-12-20 18:00". If you
+                            set only until, the window has already started.
 
                             Example: "2026-12-20"
                           maxLength: 64
                           minLength: 1
                           type: string
                         kind:
-                          description: kind says whether the window permits restarts
-                            (Allow) or forbids them (Deny).
+                          description: kind is Allow for a window in which restarts
+                            may run, or Deny for a window in which they must wait.
                           enum:
                           - Allow
                           - Deny
@@ -618,16 +651,17 @@ spec:
                         timeZone:
                           default: UTC
                           description: |-
-                            timeZone is the IANA time zone of cron, from and until, in any letter case. The default is UTC, whatever zone KICK runs in. If
-                            the clocks skip a start, the window begins at the end of the gap. If the clocks repeat a start of cron, the window begins twice.
+                            timeZone is the IANA time zone for cron, from and until. It is case-insensitive. Defaults to UTC, regardless of the time zone that
+                            KICK runs in. If a daylight saving change skips the start time, the window starts at the end of the skipped period. If a cron start
+                            time occurs twice, the window starts twice.
 
                             Example: Europe/Berlin
                           maxLength: 64
                           type: string
                         until:
                           description: |-
-                            until is the last day of a window that happens once. That whole day is included. With a time of day, such as "2027-01-04 08:00",
-                            the window ends at that time. A window with from alone does not end.
+                            until is when a one-time window ends: a date, which includes that whole day, or a date and time such as "2027-01-04 08:00". If you
+                            set from without until or duration, the window never ends.
 
                             Example: "2027-01-04"
                           maxLength: 64
@@ -649,20 +683,22 @@ spec:
               suspend:
                 default: false
                 description: |-
-                  suspend holds back every restart of this policy. KICK still records changes. Requests wait in phase WaitingForGate with reason
-                  PolicySuspended, and continue as soon as suspend is false.
+                  suspend pauses the restarts of this policy. KICK still records changes. KickRequests wait with the reason PolicySuspended, and
+                  continue when you set suspend to false. If another, active policy manages the same workload, that policy can still restart it.
+                  Defaults to false.
                 type: boolean
             required:
             - discovery
             type: object
           status:
-            description: status is written by KICK alone.
+            description: status is the observed state of the policy. Only KICK writes
+              it.
             properties:
               conditions:
                 description: |-
-                  conditions always holds Ready, Reconciling, Stalled, ScopeExclusive and SelectorsMatch. A policy that has a window with dates
-                  also has ScheduleCurrent. One that asks for Rollouts or follows CSI also has IntegrationsAvailable. SecretsFollowed is
-                  present, and False, while KICK runs without permission on Secrets.
+                  conditions always contains Ready, Reconciling, Stalled, ScopeExclusive and SelectorsMatch. ScheduleCurrent is present if the policy
+                  has a one-time window. IntegrationsAvailable is present if the policy uses Argo Rollouts or the Secrets Store CSI driver.
+                  SecretsFollowed is present, and False, while KICK runs without permission to read Secrets.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -723,23 +759,23 @@ spec:
                 x-kubernetes-list-type: map
               matchedWorkloads:
                 description: |-
-                  matchedWorkloads is the number of workloads that the policy selects. KICK samples the number at most once a minute, so it may
-                  lag behind the cluster.
+                  matchedWorkloads is the number of workloads that the policy selects. KICK updates the number at most once a minute, so it can be
+                  slightly out of date.
                 format: int32
                 type: integer
               nextOpenings:
                 description: |-
-                  nextOpenings lists the next periods in which the schedule permits restarts, without the present period. It is absent if the
-                  schedule is always open or never opens.
+                  nextOpenings lists up to three upcoming periods in which the schedule allows restarts, not including the current period. It is absent
+                  if the schedule always or never allows restarts.
                 items:
-                  description: Opening is a period in which a schedule permits restarts.
+                  description: Opening is a period in which a schedule allows restarts.
                   properties:
                     from:
-                      description: from is the start of the period, as RFC 3339 in
-                        the time zone of the deciding window.
+                      description: from is the start of the period, as an RFC 3339
+                        timestamp in the time zone of the window that determines it.
                       type: string
                     until:
-                      description: until is the first instant after the period. It
+                      description: until is the end of the period (exclusive). It
                         is absent if the period does not end within a year.
                       type: string
                   required:
@@ -755,8 +791,8 @@ spec:
                 type: integer
               observedSources:
                 description: |-
-                  observedSources is the number of distinct Secrets and ConfigMaps in the namespace that the selected workloads
-                  consume and the dependency selector admits. Sampled like matchedWorkloads.
+                  observedSources is the number of distinct Secrets and ConfigMaps that the selected workloads use and that match
+                  discovery.dependencySelector. KICK updates the number at most once a minute.
                 format: int32
                 type: integer
             type: object
