@@ -48,23 +48,23 @@ func (a asked) whenItRuns(r *v1alpha1.KickRequest, now time.Time) (text string, 
 	status, manual, ready := &r.Status, a.request.Spec.Manual, r.Status.Ready()
 	switch {
 	case !concerns(r, a.request.Generation):
-		text = "KICK has not answered yet, and `kubectl kick doctor` looks for the cause"
+		text = "KICK has not answered yet (run `kubectl kick doctor` to find the cause)"
 	case status.Phase.Terminal():
-		return "it has ended: " + ready.Message, false
+		return "already finished: " + ready.Message, false
 	case status.Gate != nil:
-		return "it waits" + held(status.Gate.RequeueAt, ready.Message, now), !manual.Override && status.Gate.Overridable
+		return "waiting" + held(status.Gate.RequeueAt, ready.Message, now), !manual.Override && status.Gate.Overridable
 	case status.Phase == v1alpha1.PhaseExecuting && covered(r, manual):
 		if stored.Restarting(status) {
-			return "it runs now", false
+			return "restarting now", false
 		}
-		return "it waits: " + ready.Message, false
+		return "waiting: " + ready.Message, false
 	case status.Phase == v1alpha1.PhasePending:
-		text = "it waits: " + ready.Message
+		text = "waiting: " + ready.Message
 	default:
-		text = "it waits for the present rollout: " + ready.Message
+		text = "waiting for the current rollout: " + ready.Message
 	}
 	if block := a.closed(now); block != nil {
-		return text + "; then it waits" + held(block.OpensAt, block.Message, now), block.Overridable
+		return text + "; then waiting" + held(block.OpensAt, block.Message, now), block.Overridable
 	}
 	return text, false
 }
@@ -81,7 +81,7 @@ func (a asked) closed(now time.Time) *gate.Block {
 	return nil
 }
 
-// held continues the words "it waits".
+// held continues the word "waiting".
 func held(opensAt, message string, now time.Time) string {
 	if at, err := time.Parse(time.RFC3339, opensAt); err == nil && at.After(now) {
 		return fmt.Sprintf(" %s: %s", duration.HumanDuration(at.Sub(now)), message)
@@ -89,12 +89,12 @@ func held(opensAt, message string, now time.Time) string {
 	return ": " + message
 }
 
-// overrideHint names the flag and the role that pass closed windows. The chart gives roles and Deployment the same prefix.
+// overrideHint names the flag and the role that bypass closed windows. The chart gives roles and Deployment the same prefix.
 func overrideHint(installed *installation.Manager) string {
 	role := "KICK's override role (kick-override by default)"
 	if installed != nil {
 		role = "the role " + installed.Deployment.Name + "-override"
 	}
-	return "--override passes closed windows, GitOps checks, Helm, budgets and canaries, and takes " + role +
-		". --withdraw takes a restart back."
+	return "To bypass windows, GitOps checks, Helm, disruption budgets and canaries, add --override, which needs " + role +
+		". To cancel a waiting restart, use --withdraw."
 }

@@ -31,8 +31,8 @@ func newCalendar(p *plugin) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "calendar (KICKPOLICY | -f FILE [KICKPOLICY])",
-		Short: "Show when a policy is open",
-		Long:  "Shows when the schedule of a policy is open over the next days: as text, as an SVG drawing or as a page of one file.",
+		Short: "Show when a policy allows restarts",
+		Long:  "Shows when the windows of a policy allow restarts in the next days, as text, an SVG image or an HTML page.",
 		Example: "  kubectl kick calendar web -n shop\n  kubectl kick calendar web --days 31 -o html > web.html\n" +
 			"  kubectl kick calendar clusterkickpolicy/freeze\n  kubectl kick calendar -f policy.yaml",
 		Args: cobra.MaximumNArgs(1),
@@ -58,8 +58,8 @@ func newCalendar(p *plugin) *cobra.Command {
 		},
 	}
 	files.addFlags(cmd)
-	cmd.Flags().IntVar(&days, "days", 14, "How many days, from today on")
-	cmd.Flags().StringVar(&zone, "time-zone", "", "Show times of this zone; the default is the zone of the windows, or UTC")
+	cmd.Flags().IntVar(&days, "days", 14, "Number of days to show, starting today")
+	cmd.Flags().StringVar(&zone, "time-zone", "", "Time zone to show, such as Europe/Berlin (default: that of the windows, or UTC)")
 	formatFlag(cmd, &as, formatText, formatSVG, formatHTML)
 	return cmd
 }
@@ -100,10 +100,13 @@ func storedPolicy(ctx context.Context, cluster *connection.Cluster, typed string
 	switch err := cluster.Client.Get(ctx, types.NamespacedName{Namespace: cluster.Namespace, Name: name}, own); {
 	case err == nil:
 		return own, nil
+	case kind == "" && apierrors.IsNotFound(err) && clusterErr == nil:
+		return clusterWide, nil
 	case kind == "" && apierrors.IsNotFound(err) && !apierrors.IsNotFound(clusterErr):
-		return clusterWide, clusterErr
+		return nil, fmt.Errorf("there is no KickPolicy %s in namespace %s, and the search for a ClusterKickPolicy of that name failed: %w",
+			name, cluster.Namespace, clusterErr)
 	default:
-		return nil, fmt.Errorf("get the policy %s of namespace %s: %w", name, cluster.Namespace, err)
+		return nil, fmt.Errorf("get the policy %s in namespace %s: %w", name, cluster.Namespace, err)
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 // completionTimeout keeps an unreachable cluster from freezing the shell.
 const completionTimeout = "5s"
 
-const completionHelp = `kubectl completes "kubectl kick" if it finds kubectl_complete-kick on the PATH. A link to the plugin will do:
+const completionHelp = `kubectl completes "kubectl kick" if it finds kubectl_complete-kick on the PATH. Create it as a link to the plugin:
 
   ln -s kubectl-kick "$(dirname "$(command -v kubectl-kick)")/kubectl_complete-kick"
 

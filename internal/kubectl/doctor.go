@@ -15,10 +15,10 @@ func newDoctor(p *plugin) *cobra.Command {
 	var as string
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Find out what is wrong with KICK in this cluster",
-		Long: "Looks at the CRDs, the manager and its permissions, its leader, the webhooks and their certificate, the ledger,\n" +
-			"the GitOps tools, policies, requests and notifications, and names a remedy for each trouble. It changes nothing: where\n" +
-			"it asks the API server what would happen, it asks for a dry run. It exits with 1 if there is a problem.",
+		Short: "Check the KICK installation for problems",
+		Long: "Checks the CRDs, the manager with its permissions and leader election, the webhooks and their certificate, the ledger,\n" +
+			"the GitOps tools, policies, KickRequests and notifications, and suggests a fix for each problem. It changes nothing,\n" +
+			"because its test writes are dry runs. It exits with 1 if it finds a problem.",
 		Args: cobra.NoArgs,
 		RunE: p.withSession(func(ctx context.Context, s *session, _ []string) error {
 			kinds, err := discovery.NewDiscoveryClientForConfig(s.Config)

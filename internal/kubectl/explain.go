@@ -13,11 +13,12 @@ func newExplain(p *plugin) *cobra.Command {
 	var as string
 	cmd := &cobra.Command{
 		Use:   "explain (KIND/NAME | secret/NAME | configmap/NAME | pod/NAME)",
-		Short: "Explain what KICK decides about a workload, who uses a source, or what a Pod has read",
-		Long: "Explains the decision about one workload: the sources it consumes with their change times, the evidence that\n" +
-			"its Pods carry them, the verdict, every link of the gate, and what KICK does next. It decides with the code that\n" +
-			"the controllers use, on what you may read, and says what it could not see. It changes nothing.\n\n" +
-			"For a Secret or ConfigMap it shows every Pod that uses it, and for a Pod every source. These forms need no KICK.",
+		Short: "Explain the state of a workload, or which Pods use a Secret or ConfigMap",
+		Long: "Shows the state of a workload, the reason, and what you can do. The evidence follows: when its Secrets and ConfigMaps\n" +
+			"changed, which Pods have the new values, what blocks a restart, and the last restarts. The command runs the same\n" +
+			"checks as KICK, with your permissions, and lists what it could not read. It changes nothing.\n\n" +
+			"For a Secret or ConfigMap, it shows every Pod that uses it. For a Pod, it shows every Secret and ConfigMap that the\n" +
+			"Pod uses. These two forms also work in a cluster without KICK.",
 		Example: "  kubectl kick explain deployment/web -n shop\n  kubectl kick explain sts/orders -o json\n" +
 			"  kubectl kick explain secret/db",
 		Args: cobra.RangeArgs(1, 2),

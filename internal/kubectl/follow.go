@@ -75,7 +75,7 @@ func (f *follower) follow(ctx context.Context, from *v1alpha1.KickRequestList) e
 	for {
 		over, err := acrossOutages(ctx, f.console, f.watch)
 		if err != nil && ctx.Err() == nil {
-			return fmt.Errorf("watch the requests: %w", err)
+			return fmt.Errorf("watch KickRequests: %w", err)
 		}
 		if over || !pause(ctx, pollInterval) {
 			return nil

@@ -193,7 +193,7 @@ func TestAfterAnExpiredVersionAWatchShowsWhatItHasMissed(t *testing.T) {
 			if err := showStatus(ctx, sessionOn(cluster, time.Unix(0, 0), &out, &out), statusOptions{watch: true, as: formatText}, nil); err != nil {
 				t.Fatal(err)
 			}
-			for _, once := range []string{"Succeeded", "deployment/web in namespace shop is gone", "deployment/idle"} {
+			for _, once := range []string{"Succeeded", "deployment/web in namespace shop was deleted", "deployment/idle"} {
 				if strings.Count(out.String(), once) != 1 {
 					t.Errorf("want %q once in\n%s", once, &out)
 				}

@@ -29,11 +29,11 @@ func newMigrate(p *plugin) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "migrate",
 		Short: "Print the policies that replace annotations of Reloader and Wave",
-		Long: "Finds out which workloads Stakater Reloader and Wave restart, by their annotations and by the flags of Reloader, and\n" +
-			"prints the KickPolicies that take their place, as YAML that kubectl apply takes. Comments say where KICK acts\n" +
-			"otherwise. Nothing is changed.\n\n" +
-			"Prefer --honor: it prints one ClusterKickPolicy that follows the annotations as they stand, so that no chart needs an\n" +
-			"edit. With --honor and --namespace it prints a KickPolicy for that namespace.",
+		Long: "Finds the workloads that Stakater Reloader and Wave restart, from their annotations and Reloader's flags, and prints\n" +
+			"equivalent KickPolicies as YAML for kubectl apply. Comments in the YAML say where KICK behaves differently. The\n" +
+			"command changes nothing.\n\n" +
+			"Prefer --honor: it prints one ClusterKickPolicy that follows your existing annotations, so you do not have to edit any\n" +
+			"chart. With --honor and --namespace, it prints a KickPolicy for that namespace.",
 		Example: "  kubectl kick migrate --honor > policy.yaml\n  kubectl kick migrate -n shop > policies.yaml\n  kubectl kick migrate -A",
 		Args:    cobra.NoArgs,
 	}
@@ -49,8 +49,8 @@ func newMigrate(p *plugin) *cobra.Command {
 		}
 		return migrate.Of(cluster).WriteYAML(p.Out)
 	})
-	cmd.Flags().BoolVar(&honor, "honor", false, "Print one policy that honours the annotations")
-	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Look at all namespaces")
+	cmd.Flags().BoolVar(&honor, "honor", false, "Print one policy that follows the existing annotations")
+	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Migrate all namespaces")
 	return cmd
 }
 
@@ -93,7 +93,7 @@ func (m migrationReader) policies(ctx context.Context, into *migrate.Cluster) er
 		}
 	}
 	var policies v1alpha1.KickPolicyList
-	err := m.listIfAllowed(ctx, "KickPolicies that exist", &policies)
+	err := m.listIfAllowed(ctx, "existing KickPolicies", &policies)
 	for i := range policies.Items {
 		into.Policies = append(into.Policies, &policies.Items[i])
 	}

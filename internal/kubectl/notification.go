@@ -28,23 +28,23 @@ func newTestNotification(p *plugin) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "test-notification KICKNOTIFICATION",
-		Short: "Have KICK send a test message",
-		Long: "Has the manager send one test message, the way it sends all others, and shows the result. You need the right to\n" +
-			"get and patch the notification, and no right to its Secret. It exits with 1 unless the receiver takes the message.",
+		Short: "Send a test message through a KickNotification",
+		Long: "Asks KICK to send one test message in the same way as a real message, and shows the result. You need the permission to\n" +
+			"get and patch the KickNotification, but not to read its Secret. It exits with 1 unless the receiver accepts the message.",
 		Example: "  kubectl kick test-notification team-chat -n shop",
 		Args:    cobra.ExactArgs(1),
 		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
 			if timeout <= 0 {
-				return errors.New("--timeout must be above zero, such as 30s")
+				return errors.New("--timeout must be greater than zero, such as 30s")
 			}
 			result, err := testNotification(ctx, s, arguments[0], timeout)
 			if err != nil {
-				return fmt.Errorf("test the notification %s of namespace %s: %w", arguments[0], s.Namespace, err)
+				return fmt.Errorf("test the notification %s in namespace %s: %w", arguments[0], s.Namespace, err)
 			}
 			if !result.Delivered {
 				return fmt.Errorf("kicknotification/%s: the test message was not delivered: %s", arguments[0], text.Flat(result.Failure))
 			}
-			p.say("kicknotification/%s: the receiver took the test message", arguments[0])
+			p.say("kicknotification/%s: the receiver accepted the test message", arguments[0])
 			return nil
 		}),
 	}
@@ -71,7 +71,7 @@ func testNotification(ctx context.Context, s *session, name string, timeout time
 			return true, nil
 		}
 		if present.Annotations[v1alpha1.NotificationTestAnnotation] != id {
-			return false, errors.New("another write has replaced this test; try again")
+			return false, errors.New("another update of the KickNotification replaced this test; try again")
 		}
 		return false, nil
 	}
@@ -81,7 +81,7 @@ func testNotification(ctx context.Context, s *session, name string, timeout time
 		return acrossOutages(ctx, s.console, reported)
 	})
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return nil, fmt.Errorf("KICK reported no result within %s; `kubectl kick doctor` shows its health and version", timeout)
+		return nil, fmt.Errorf("KICK reported no result within %s; `kubectl kick doctor` shows KICK's health and version", timeout)
 	}
 	return result, err
 }

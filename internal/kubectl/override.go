@@ -28,7 +28,7 @@ func (s *session) overridesCluster(ctx context.Context, override, unseen bool, p
 	return review.Status.Allowed, nil
 }
 
-// overridesCanary reports whether the followers of a canary need the override of cluster policies. It fails if the user lacks that right.
+// overridesCanary reports whether the followers of a canary need the override of cluster policies. It fails without that permission.
 // If the user sees no follower, the policies with shared sources count.
 func (s *session) overridesCanary(ctx context.Context, followers []*v1alpha1.KickRequest) (bool, error) {
 	unseen := len(followers) == 0
@@ -47,8 +47,8 @@ func (s *session) overridesCanary(ctx context.Context, followers []*v1alpha1.Kic
 	})
 	may, err := s.overridesCluster(ctx, true, policiesUnseen, policies)
 	if err == nil && !may && len(policies) > 0 {
-		err = fmt.Errorf("%s asks for the canary and has overrideRight Cluster: you need the right to override clusterkickpolicies, "+
-			"which only a ClusterRoleBinding gives", policies[0].Title())
+		err = fmt.Errorf("%s requires the canary and sets overrideRight: Cluster, so you need the permission to override "+
+			"clusterkickpolicies, which only a ClusterRoleBinding grants", policies[0].Title())
 	}
 	return may, err
 }

@@ -39,7 +39,7 @@ type policyFiles struct {
 
 func (f *policyFiles) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVarP(&f.names, "filename", "f", nil, "File or folder with policies, or - for standard input; may be repeated")
-	cmd.Flags().BoolVarP(&f.recursive, "recursive", "R", false, "Read the folders within a folder too")
+	cmd.Flags().BoolVarP(&f.recursive, "recursive", "R", false, "Also read subfolders")
 }
 
 // read reads and checks every policy of the files. All faults of all of them are reported together.
@@ -70,7 +70,7 @@ func (f *policyFiles) read(ctx context.Context, in io.Reader) ([]v1alpha1.Policy
 	}
 	remedy := ""
 	if !f.recursive && !slices.Equal(files, f.names) {
-		remedy = "; -R reads the folders within too"
+		remedy = "; add -R to also read subfolders"
 	}
 	return nil, fmt.Errorf("no KickPolicy in %s%s", strings.Join(f.names, ", "), remedy)
 }

@@ -29,7 +29,7 @@ func TestPoliciesAreReadFromFilesAndFolders(t *testing.T) {
 	}{
 		"preview --offline -f shop":                        {0, 2, "KickPolicy windows"},
 		"preview --offline -R -f .":                        {0, 3, "KickPolicy deep"},
-		"preview --offline -f .":                           {1, 0, "-R reads"},
+		"preview --offline -f .":                           {1, 0, "add -R"},
 		"calendar -f shop/web.yaml --time-zone asia/tokyo": {0, 1, "KickPolicy web of namespace shop, in the time of Asia/Tokyo"},
 		"calendar -f shop windows":                         {0, 1, "KickPolicy windows"},
 		"calendar -f shop":                                 {1, 0, "web -n shop, windows -n shop"},
@@ -47,15 +47,15 @@ func TestPoliciesAreReadFromFilesAndFolders(t *testing.T) {
 
 func TestASlipInAFileIsNamed(t *testing.T) {
 	for says, in := range map[string]string{
-		"line 5 is indented with a tab":  strings.Replace(sound, "  dryRun", "\tdryRun", 1),
-		"line 1 has a no-break space":    strings.Replace(sound, " ", "\u00a0", 1),
-		"line 1 is a Markdown fence":     "```yaml\n" + sound + "```\n",
-		"line 1 is a comment with //":    "// mine\n" + sound,
-		"line 7 begins cron with * or @": sound + "  schedule: {windows: [{cron: @daily}]}\n",
-		"lines end with CR alone":        strings.ReplaceAll(sound+"---\n"+sound, "\n", "\r"),
-		"whole number, without quotes":   sound + "  restart: {maxConcurrent: '5'}\n",
-		"without dashes":                 strings.Replace(sound, "{app: web}", "[app: web]", 1),
-		"write one of ":                  strings.Replace(sound, "KickPolicy", "ＫｉｃｋＰｏｌｉｃｙ", 1),
+		"line 5 is indented with a tab":            strings.Replace(sound, "  dryRun", "\tdryRun", 1),
+		"line 1 has a non-breaking space":          strings.Replace(sound, " ", "\u00a0", 1),
+		"line 1 is a Markdown fence":               "```yaml\n" + sound + "```\n",
+		"line 1 is a comment with //":              "// mine\n" + sound,
+		"line 7 starts the cron value with * or @": sound + "  schedule: {windows: [{cron: @daily}]}\n",
+		"lines end with CR only":                   strings.ReplaceAll(sound+"---\n"+sound, "\n", "\r"),
+		"whole number, without quotes":             sound + "  restart: {maxConcurrent: '5'}\n",
+		"without dashes":                           strings.Replace(sound, "{app: web}", "[app: web]", 1),
+		"write one of ":                            strings.Replace(sound, "KickPolicy", "ＫｉｃｋＰｏｌｉｃｙ", 1),
 	} {
 		if code, _, complaints := run(t, in, "preview", "--offline", "-f", "-"); code != 1 || !strings.Contains(complaints, says) {
 			t.Errorf("exit code %d, says %q, want %q", code, complaints, says)

@@ -41,10 +41,10 @@ func newPreview(p *plugin) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "preview -f POLICY.yaml",
-		Short: "Show what a policy would do before it is stored",
-		Long: "Checks policies as the API server and the webhook would, and shows what they would do: which workloads and\n" +
-			"sources they would manage, which other policies select those, whose Pods are stale now, and when the schedule\n" +
-			"opens. A malformed policy gets the errors of the webhook, and no cluster is needed for that. Nothing is stored.",
+		Short: "Show what a policy would do before you apply it",
+		Long: "Validates policies as the API server and KICK's webhook would, and shows what they would do: which workloads, Secrets\n" +
+			"and ConfigMaps they would manage, which other policies select the same workloads, which Pods are stale now, and when\n" +
+			"the next window opens. With --offline it only validates, and needs no cluster. It changes nothing.",
 		Example: "  kubectl kick preview -f policy.yaml\n  kubectl kick preview --offline -R -f manifests/",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -73,7 +73,7 @@ func newPreview(p *plugin) *cobra.Command {
 		},
 	}
 	files.addFlags(cmd)
-	cmd.Flags().BoolVar(&offline, "offline", false, "Only check, without a cluster")
+	cmd.Flags().BoolVar(&offline, "offline", false, "Only validate the policies, without a cluster")
 	formatFlag(cmd, &as, formatText, formatJSON, formatYAML)
 	utilruntime.Must(cmd.MarkFlagRequired("filename"))
 	return cmd
@@ -187,7 +187,7 @@ func previewWorkloads(
 		return err
 	}
 	if (policy.Scope{Policies: after}).CannotRead(v1alpha1.Secret) && facts.Parsed(p).Wants(v1alpha1.Secret) {
-		report.Warnings = append(slices.Clip(report.Warnings), policy.SecretsNotFollowed+": a change of a Secret restarts nothing")
+		report.Warnings = append(slices.Clip(report.Warnings), policy.SecretsNotFollowed+": a change of a Secret does not cause a restart")
 	}
 	workloads, err := cluster.Workloads().InNamespace(ctx, report.Namespace)
 	if err != nil {

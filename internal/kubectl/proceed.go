@@ -19,16 +19,16 @@ func newProceed(p *plugin) *cobra.Command {
 	var override bool
 	cmd := &cobra.Command{
 		Use:   "proceed KIND/NAME",
-		Short: "Let the workloads go on that wait for a canary",
-		Long: "Lets all workloads go on that wait for the present restart of a canary, as if it had succeeded. Name the canary,\n" +
-			"or any workload that waits for it. Windows and limits still apply, and the next change gets its canary again.",
+		Short: "Let the workloads that wait for a canary restart anyway",
+		Long: "Treats the current restart of a canary as successful, so that the workloads that wait for it can restart. Name the\n" +
+			"canary or any waiting workload. Windows and concurrency limits still apply, and the next change gets a canary again.",
 		Example: "  kubectl kick proceed deployment/router -n shop",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: p.withWorkload(func(ctx context.Context, s *session, key workload.Key) error {
 			return proceed(ctx, s, key, override)
 		}),
 	}
-	cmd.Flags().BoolVar(&override, "override", false, "Also pass a canary that a ClusterKickPolicy asks for; takes the override role")
+	cmd.Flags().BoolVar(&override, "override", false, "Also skip a canary that a ClusterKickPolicy requires; needs the override role")
 	return cmd
 }
 
@@ -58,13 +58,13 @@ func proceed(ctx context.Context, s *session, key workload.Key, override bool) e
 	if refused && canary.Namespace != key.Namespace {
 		return fmt.Errorf("the canary is %s, and you need KICK's override role in that namespace: %w", seenFrom(key, canary), err)
 	} else if err != nil {
-		return fmt.Errorf("let the followers of %s go on: %w", seenFrom(key, canary), err)
+		return fmt.Errorf("release the workloads that wait for %s: %w", seenFrom(key, canary), err)
 	}
 	for _, follower := range followers {
 		s.say("%s: no longer waits for %s", seenFrom(key, follower), seenFrom(key, canary))
 	}
 	if len(followers) == 0 {
-		s.say("%s: counts as a passed canary; you can see no workload that waits for it", shown(key))
+		s.say("%s: now counts as a successful canary; no workload that you can see was waiting for it", shown(key))
 	}
 	return nil
 }
@@ -114,10 +114,10 @@ func trialOf(
 	case len(followers) == 0:
 		err = withoutFollowers(&named.Status, shown(key), override)
 	case !begun(&canary.Status, followers[0].Status.Gate):
-		err = fmt.Errorf("the canary %s has not begun its restart (%s); to choose another, move the label %s=true",
+		err = fmt.Errorf("the canary %s has not started its restart (%s); to choose another canary, move the label %s=true",
 			seenFrom(key, canary), progress(canary), v1alpha1.CanaryLabel)
 	case !override && slices.ContainsFunc(followers, func(r *v1alpha1.KickRequest) bool { return clusterHolder(r.Status.Gate) != "" }):
-		err = fmt.Errorf("a ClusterKickPolicy asks for the canary %s: add --override, which takes KICK's override role",
+		err = fmt.Errorf("a ClusterKickPolicy requires the canary %s: add --override, which needs KICK's override role",
 			seenFrom(key, canary))
 	}
 	return canary, followers, err
@@ -128,17 +128,17 @@ func trialOf(
 func withoutFollowers(status *v1alpha1.KickRequestStatus, name string, override bool) error {
 	gate, last := ptr.Deref(status.Gate, v1alpha1.Gate{}), ptr.Deref(status.CurrentRollout, v1alpha1.Rollout{})
 	unproven := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
-	alone := fmt.Sprintf("to restart only this workload: kubectl kick restart %s --override, with the same -n", name)
+	alone := fmt.Sprintf("restart only this workload (with the same -n): kubectl kick restart %s --override", name)
 	switch {
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
-		return fmt.Errorf("%s waits for the copy of its canary, which has not changed yet; update that copy, or, %s", name, alone)
+		return fmt.Errorf("%s waits until the canary's copy of the source changes; update that copy, or %s", name, alone)
 	case gate.CanaryUID != "":
-		return fmt.Errorf("%s waits for a canary in a namespace whose requests you cannot see; ask somebody who has KICK's "+
-			"override role there, or, %s", name, alone)
+		return fmt.Errorf("%s waits for a canary in a namespace whose KickRequests you cannot read; ask someone who has KICK's "+
+			"override role there, or %s", name, alone)
 	case last.Canary == "" || !unproven:
-		return fmt.Errorf("no workload waits for %s, and it waits for no canary; `kubectl kick status` shows what waits", name)
+		return fmt.Errorf("no workload waits for %s, and it does not wait for a canary; see `kubectl kick status`", name)
 	case !override:
-		return fmt.Errorf("no workload that you can see waits for the canary %s; to pass it for other namespaces, add --override", name)
+		return fmt.Errorf("no workload that you can see waits for the canary %s; to release other namespaces, add --override", name)
 	default:
 		return nil
 	}

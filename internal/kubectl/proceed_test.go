@@ -21,7 +21,7 @@ func TestProceedSaysWhyItWouldNotHelp(t *testing.T) {
 		of("failed", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseFailed, CurrentRollout: last}), of("a", behind("failed", "ClusterKickPolicy/p")),
 		of("frozen", v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, CurrentRollout: last}), of("b", behind("frozen", "KickPolicy/p")),
 	}
-	for name, want := range map[string]string{"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not begun"} {
+	for name, want := range map[string]string{"other": "no workload waits", "a": "add --override", "failed": "add --override", "b": "has not started"} {
 		if _, _, err := trialOf(requests, workload.Key{Kind: v1alpha1.Deployment, Name: name}, false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", name, err, want)
 		}

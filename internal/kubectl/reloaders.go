@@ -30,8 +30,8 @@ func (m migrationReader) reloaders(ctx context.Context, into *migrate.Cluster) e
 	into.Reloaders = migrate.Find(ctx, m.Client, infos.Items, deployments, all)
 	switch {
 	case !all:
-		m.remark("Not seen: the flags of Reloader, since you may not look for it in all namespaces. Workloads that it restarts by " +
-			"--auto-reload-all or by annotations with other names may be missing.")
+		m.remark("Not seen: the flags of Reloader, because you may not search all namespaces. The output may miss workloads that " +
+			"Reloader restarts because of --auto-reload-all or renamed annotations.")
 	case len(into.Reloaders) == 0:
 		m.remark("No flags of Reloader were found, so its defaults are assumed.")
 	}

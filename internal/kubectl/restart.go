@@ -40,9 +40,9 @@ func newRestart(p *plugin) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restart (KIND/NAME... | KIND[,KIND] [NAME...] | -l SELECTOR | --all)",
 		Short: "Ask KICK to restart workloads",
-		Long: "Asks KICK for restarts in your name, and says when each will run. Closed windows and GitOps hold a restart back,\n" +
-			"unless --override is set, which takes the right to override kickrequests. A suspended or dry policy, a missing source\n" +
-			"and the limits on concurrent restarts hold it back in any case. A kind without names means all workloads of the kind.",
+		Long: "Requests manual restarts in your name, and shows when each restart will run. A restart waits for maintenance windows\n" +
+			"and GitOps checks unless you set --override, which needs KICK's override role. A suspended policy, a dry run, a missing\n" +
+			"Secret or ConfigMap and the concurrency limits block it even then. A kind without names selects all its workloads.",
 		Example: "  kubectl kick restart deployment/web --reason \"new licence\" --wait\n" +
 			"  kubectl kick restart deploy,sts -l team=shop\n" +
 			"  kubectl kick restart --all --withdraw",
@@ -57,20 +57,20 @@ func newRestart(p *plugin) *cobra.Command {
 			case !options.withdraw:
 				return restarter{s, options}.restart(ctx, chosen)
 			case options.override || options.wait || options.reason != "":
-				return errors.New("--withdraw asks for no restart: leave out --override, --reason and --wait")
+				return errors.New("--withdraw cannot be combined with --override, --reason or --wait")
 			default:
 				return withdraw(ctx, s, chosen)
 			}
 		}),
 	}
 	flags := cmd.Flags()
-	flags.StringVarP(&options.selector, "selector", "l", "", "Choose the managed workloads with these labels")
-	flags.BoolVar(&options.all, "all", false, "Choose all managed workloads of the namespace")
+	flags.StringVarP(&options.selector, "selector", "l", "", "Select the managed workloads with these labels")
+	flags.BoolVar(&options.all, "all", false, "Select all managed workloads in the namespace")
 	flags.StringVar(&options.reason, "reason", "", "The reason to record with the restart")
-	flags.BoolVar(&options.override, "override", false, "Do not wait for closed windows, GitOps, Helm, disruption budgets and canaries")
-	flags.BoolVar(&options.withdraw, "withdraw", false, "Take back restarts by hand that have not begun")
-	flags.BoolVar(&options.wait, "wait", false, "Wait until the restarts are live, and fail if one fails")
-	durationFlag(cmd, &options.timeout, "timeout", 0, "With --wait, how long to wait; 0 for as long as it takes")
+	flags.BoolVar(&options.override, "override", false, "Bypass windows, GitOps, Helm, disruption budgets and canaries")
+	flags.BoolVar(&options.withdraw, "withdraw", false, "Cancel manual restarts that have not started")
+	flags.BoolVar(&options.wait, "wait", false, "Wait until the restarts are complete, and fail if a restart fails")
+	durationFlag(cmd, &options.timeout, "timeout", 0, "With --wait, how long to wait; 0 means no limit")
 	return cmd
 }
 
@@ -95,7 +95,7 @@ func (s restarter) restart(ctx context.Context, chosen selection) error {
 	deadline, hint := s.Now().Add(answerPatience), s.options.override && apierrors.IsInvalid(failures)
 	for _, a := range restarts {
 		text, overridable := a.whenItRuns(answered(ctx, s.Cluster, a.request, deadline), s.Now())
-		s.say("%s: asked for a restart (kickrequest/%s); %s", targetOf(a.request), a.request.Name, text)
+		s.say("%s: restart requested (kickrequest/%s); %s", targetOf(a.request), a.request.Name, text)
 		hint = hint || overridable
 	}
 	if hint && !installed.WithoutWebhooks() {
@@ -130,9 +130,9 @@ func (s restarter) askAll(ctx context.Context, chosen selection) (restarts []ask
 		unknown := unseen && !scope.Managed()
 		switch {
 		case runner != nil && len(chosen.named) > 0:
-			failures = errors.Join(failures, fmt.Errorf("%s only lends its template to %s: restart that", name, shown(runner.Key)))
+			failures = errors.Join(failures, fmt.Errorf("%s is only the template of %s: restart that instead", name, shown(runner.Key)))
 		case runner != nil:
-			s.say("%s: skipped, because it only lends its template to %s", name, shown(runner.Key))
+			s.say("%s: skipped, because it is only the template of %s", name, shown(runner.Key))
 		case unknown && !inspect.ShownManaged(ctx, s.Cluster, target):
 			failures = errors.Join(failures, fmt.Errorf("%s: cannot check whether KICK manages it, so no restart is requested", name))
 		case unknown, scope.Managed():
@@ -145,13 +145,13 @@ func (s restarter) askAll(ctx context.Context, chosen selection) (restarts []ask
 			}
 		case len(chosen.named) > 0:
 			failures = errors.Join(failures,
-				fmt.Errorf("%s, so KICK does not restart it; `%s` does", notManaged(target.Key), workload.RestartCommand(target.Key.Kind)))
+				fmt.Errorf("%s, so KICK does not restart it; use `%s`", notManaged(target.Key), workload.RestartCommand(target.Key.Kind)))
 		default:
 			s.say("%s: skipped, because no policy selects it", name)
 		}
 	}
 	if len(restarts) == 0 && failures == nil {
-		return nil, errors.New("KICK manages none of these workloads; `kubectl rollout restart` restarts them")
+		return nil, errors.New("KICK manages none of these workloads; use `kubectl rollout restart`")
 	}
 	return restarts, failures
 }
@@ -178,13 +178,13 @@ func (s restarter) ask(ctx context.Context, target *workload.Workload, manual *v
 	})
 	name := shown(target.Key)
 	if apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook") {
-		err = fmt.Errorf("a webhook does not answer; `kubectl kick doctor` tells if KICK is down: %w", err)
+		err = fmt.Errorf("a webhook does not answer; run `kubectl kick doctor` to check whether KICK is down: %w", err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("ask for a restart of %s: %w", name, err)
+		return nil, fmt.Errorf("request a restart of %s: %w", name, err)
 	}
 	if stored.WishWaits(old) && old.Spec.Manual.Override && !manual.Override {
-		s.remark("Warning: %s: this replaces the waiting restart of %s, and ends its override", name, old.Spec.Manual.RequestedBy)
+		s.remark("Warning: %s: this replaces %s's waiting restart, and drops its override", name, old.Spec.Manual.RequestedBy)
 	}
 	return written, nil
 }
@@ -230,7 +230,7 @@ func (s restarter) await(ctx context.Context, restarts []asked) (failures error)
 func (a asked) ended(kind watch.EventType, r *v1alpha1.KickRequest) (over bool, failure error) {
 	switch {
 	case kind == watch.Deleted || r.UID != a.request.UID:
-		return true, fmt.Errorf("the request %s was deleted, so the outcome is not known", r.Name)
+		return true, fmt.Errorf("the KickRequest %s was deleted, so the result is unknown", r.Name)
 	case r.Generation > a.request.Generation && r.Spec.Manual == nil:
 		return true, errors.New("the restart was withdrawn")
 	default:
@@ -246,7 +246,7 @@ func concerns(r *v1alpha1.KickRequest, generation int64) bool {
 func progress(r *v1alpha1.KickRequest) string {
 	line := string(r.Status.Phase)
 	if ready := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		line += ", " + ready.Reason + ": " + text.Flat(ready.Message)
+		line = strings.Join(slices.Compact([]string{line, ready.Reason}), ", ") + ": " + text.Flat(ready.Message)
 	}
 	return line
 }
@@ -266,7 +266,7 @@ func outcome(r *v1alpha1.KickRequest, generation int64, manual *v1alpha1.ManualR
 	return true, nil
 }
 
-// covered reports whether the last rollout covers this restart by hand or a later one. An unmanaged workload gets no rollout to wait for.
+// covered reports whether the last rollout covers this manual restart or a later one. An unmanaged workload gets no rollout to wait for.
 func covered(r *v1alpha1.KickRequest, manual *v1alpha1.ManualRestart) bool {
 	return unjudged(r) || stored.CoveringWish(&r.Status, manual) != nil
 }

@@ -35,7 +35,7 @@ func TestRestartFailsInAnUnwatchedNamespace(t *testing.T) {
 	var out bytes.Buffer
 	s := sessionOn(cluster, time.Unix(0, 0), &out, &out)
 	err := restarter{session: s}.restart(t.Context(), selection{named: []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}})
-	if err == nil || !strings.Contains(err.Error(), "KICK does not work in namespace shop") {
+	if err == nil || !strings.Contains(err.Error(), "--watch-namespaces") {
 		t.Errorf("%v\n%s", err, &out)
 	}
 }

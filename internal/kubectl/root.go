@@ -98,7 +98,7 @@ func newVersion(p *plugin) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Show the version of the plugin",
-		Long:  "Shows the version of the plugin. `kubectl kick doctor` shows the version of KICK in the cluster, too.",
+		Long:  "Shows the version of the plugin. `kubectl kick doctor` also shows the version of KICK in the cluster.",
 		Args:  cobra.NoArgs,
 		Run:   func(*cobra.Command, []string) { p.say("kubectl kick version %s", p.version) },
 	}
@@ -108,9 +108,10 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	p := &plugin{console: console{streams}, flags: genericclioptions.NewConfigFlags(true), version: version}
 	root := &cobra.Command{
 		Use:   "kubectl-kick",
-		Short: "Show what KICK does and why, and ask it for restarts",
-		Long: "Shows what KICK waits for and why, asks for restarts, tries policies out and finds what is wrong with an\n" +
-			"installation. It edits no workloads. It shows no values of Secrets and ConfigMaps, and reads none.",
+		Short: "Inspect and request restarts by KICK",
+		Long: "KICK restarts workloads when their Secrets or ConfigMaps change. This plugin finds Pods with old values, explains why\n" +
+			"a restart waits, requests restarts, previews policies and checks the installation. It never edits a workload, and\n" +
+			"never shows the values of your Secrets and ConfigMaps.",
 		Version:       version,
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -121,7 +122,7 @@ func newRoot(version string, streams genericiooptions.IOStreams) *cobra.Command 
 	root.SetIn(streams.In)
 	flags := root.PersistentFlags()
 	p.flags.AddFlags(flags)
-	flags.StringVar(&p.kickNamespace, "kick-namespace", "", "The namespace that KICK is installed in; by default the plugin looks for it")
+	flags.StringVar(&p.kickNamespace, "kick-namespace", "", "The namespace that KICK is installed in (default: detected)")
 	for _, add := range []func(*plugin) *cobra.Command{
 		newScan, newStatus, newExplain, newWait, newRestart, newPreview, newCalendar, newTimeline, newDoctor, newMigrate, newVersion,
 		newProceed, newTestNotification, newOptions,
@@ -138,12 +139,12 @@ func withRemedy(err error) string {
 	message := err.Error()
 	switch {
 	case meta.IsNoMatchError(err) && strings.Contains(message, v1alpha1.GroupVersion.Group):
-		return message + "\nThis cluster does not know KICK's kinds. `kubectl kick doctor` says what is missing."
+		return message + "\nKICK's CRDs are not installed in this cluster. Run `kubectl kick doctor` to see what is missing."
 	case apierrors.IsForbidden(err) && strings.Contains(message, `in API group "kick.dev"`):
 		return message + "\nAsk an administrator to bind one of KICK's roles in that namespace." +
 			" By default they are named kick-view (to read) and kick-restart (to wait and restart)."
 	case apierrors.IsForbidden(err):
-		return message + "\ndocs/kubectl-kick.md lists the permissions that each command needs."
+		return message + "\nhttps://github.com/kick-dev/kick/blob/main/docs/kubectl-kick.md lists the permissions that each command needs."
 	default:
 		return message
 	}

@@ -14,10 +14,10 @@ func newScan(p *plugin) *cobra.Command {
 	var everywhere, exitCode bool
 	cmd := &cobra.Command{
 		Use:   "scan",
-		Short: "Find the Pods that run on old Secrets and ConfigMaps, with or without KICK",
-		Long: "Lists the Pods that were scheduled before the last change of a Secret or ConfigMap that they use, whoever owns them, and\n" +
-			"says what would restart them. It needs no KICK in the cluster. It fetches only the metadata of Secrets and ConfigMaps,\n" +
-			"which needs the permission to list them, and it writes nothing.",
+		Short: "Find Pods with old values of Secrets and ConfigMaps, with or without KICK",
+		Long: "Lists the Pods that were scheduled before the last change of a Secret or ConfigMap that they use, and shows what would\n" +
+			"restart them. It checks the Pods of every owner, works without KICK in the cluster, and changes nothing. It only fetches\n" +
+			"the metadata of Secrets and ConfigMaps, but that needs the permission to list them.",
 		Example: "  kubectl kick scan -A\n  kubectl kick scan -n shop -l team=payments -o wide --exit-code",
 		Args:    cobra.NoArgs,
 		RunE: p.withSession(func(ctx context.Context, s *session, _ []string) error {
@@ -40,9 +40,9 @@ func newScan(p *plugin) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.BoolVarP(&everywhere, "all-namespaces", "A", false, "Look at all namespaces")
+	flags.BoolVarP(&everywhere, "all-namespaces", "A", false, "Check all namespaces")
 	flags.StringVarP(&selector, "selector", "l", "", "Check the Pods with these labels")
-	flags.BoolVar(&exitCode, "exit-code", false, "Exit with 1 if a Pod may have an old value, if a check is incomplete, or without Pods")
+	flags.BoolVar(&exitCode, "exit-code", false, "Exit with 1 if a Pod may be stale, a check is incomplete, or there are no Pods")
 	formatFlag(cmd, &as, formatText, formatWide, formatJSON, formatYAML)
 	return cmd
 }

@@ -30,7 +30,7 @@ type selection struct {
 func parseSelector(selector string) (labels.Selector, error) {
 	parsed, err := labels.Parse(selector)
 	if err != nil {
-		return nil, fmt.Errorf("-l %q is no label selector: write one such as app=web: %w", selector, err)
+		return nil, fmt.Errorf("-l %q is not a label selector such as app=web: %w", selector, err)
 	}
 	return parsed, nil
 }
@@ -43,9 +43,9 @@ func parseSelection(namespace string, arguments []string, selector string, all b
 	flagged := all || !chosen.labels.Empty()
 	switch {
 	case all && selector != "":
-		return chosen, errors.New("--all and -l exclude each other: leave one out")
+		return chosen, errors.New("--all cannot be combined with -l: remove one of them")
 	case len(arguments) == 0 && !flagged:
-		return chosen, errors.New("the workloads are missing: write KIND/NAME, such as deployment/web, or use -l or --all")
+		return chosen, errors.New("no workloads were given: write KIND/NAME, such as deployment/web, or use -l or --all")
 	case len(arguments) == 0:
 		chosen.kinds = workload.Kinds()
 	case strings.Contains(arguments[0], "/"):
@@ -54,7 +54,7 @@ func parseSelection(namespace string, arguments []string, selector string, all b
 		err = chosen.addKinds(namespace, arguments[0], arguments[1:])
 	}
 	if err == nil && flagged && len(chosen.named) > 0 {
-		err = errors.New("names cannot be combined with -l or --all: leave out the names or the flag")
+		err = errors.New("names cannot be combined with -l or --all: remove the names or the flag")
 	}
 	return chosen, err
 }
@@ -107,9 +107,9 @@ func (c *selection) read(ctx context.Context, cluster *connection.Cluster) (targ
 	case err != nil, len(targets) > 0:
 		return targets, err
 	case c.everywhere:
-		return nil, errors.New("no workload of any namespace matches")
+		return nil, errors.New("no workload matches in any namespace")
 	default:
-		return nil, fmt.Errorf("no workload of namespace %s matches", cluster.Namespace)
+		return nil, fmt.Errorf("no workload matches in namespace %s", cluster.Namespace)
 	}
 }
 
@@ -138,11 +138,11 @@ func parseWorkload(namespace string, arguments []string) (workload.Key, error) {
 	known, ok := workload.KindNamed(plain)
 	switch {
 	case ok && name == "":
-		return workload.Key{}, fmt.Errorf("%q lacks the name of the workload: write %s/NAME", text, kind)
+		return workload.Key{}, fmt.Errorf("%q has no workload name: write %s/NAME", text, kind)
 	case len(arguments) > 1 && strings.Contains(arguments[0], "/"):
 		return workload.Key{}, fmt.Errorf("%q is one argument too many: name a single workload", arguments[1])
 	case !found || name == "" || strings.Contains(name, "/"):
-		return workload.Key{}, fmt.Errorf("%q names no workload: write KIND/NAME, such as deployment/web", strings.Join(arguments, " "))
+		return workload.Key{}, fmt.Errorf("%q is not a workload: write KIND/NAME, such as deployment/web", strings.Join(arguments, " "))
 	case !ok:
 		return workload.Key{}, fmt.Errorf("%q is not a kind that KICK restarts: write deployment, statefulset, daemonset or rollout", kind)
 	}

@@ -45,13 +45,13 @@ func parseQuery(command string, arguments []string) (query scan.Query, err error
 	entry := strings.ToLower(kind)
 	switch apart := !strings.Contains(arguments[0], "/"); {
 	case len(arguments) > 2, len(arguments) == 2 && !apart:
-		return query, fmt.Errorf("a Secret, ConfigMap or Pod has to be the only argument: run %s once for each", command)
+		return query, fmt.Errorf("a Secret, ConfigMap or Pod must be the only argument: run %s once for each", command)
 	case kind == string(v1alpha1.SecretProviderClass):
-		return query, fmt.Errorf("KICK checks CSI volumes by workload: run kubectl kick %s KIND/NAME for each that mounts it", command)
+		return query, fmt.Errorf("KICK checks CSI volumes per workload: run kubectl kick %s KIND/NAME for each workload", command)
 	case name == "":
-		return query, fmt.Errorf("%q lacks the name: write %s/NAME", arguments[0], entry)
+		return query, fmt.Errorf("%q has no name: write %s/NAME", arguments[0], entry)
 	case len(validation.IsDNS1123Subdomain(name)) > 0:
-		return query, fmt.Errorf("%s is no valid name: write %s/NAME with the exact name, and use -n NAMESPACE", deps.Quoted(name), entry)
+		return query, fmt.Errorf("%s is not a valid name: write %s/NAME with the exact name and -n NAMESPACE", deps.Quoted(name), entry)
 	case kind == podKind:
 		return scan.Query{Pod: name}, nil
 	default:
@@ -63,7 +63,7 @@ func parseQuery(command string, arguments []string) (query scan.Query, err error
 func checkExists(query scan.Query, report *scan.Report) error {
 	switch {
 	case query.Pod != "" && report.Pods == 0:
-		return fmt.Errorf("pod/%s is not in %s, or has finished", query.Pod, report.Anywhere())
+		return fmt.Errorf("pod/%s was not found in %s, or has finished", query.Pod, report.Anywhere())
 	case query.Pod != "", len(report.Unseen) > 0, slices.ContainsFunc(report.Sources, func(s scan.Source) bool { return !s.Missing }):
 		return nil
 	}

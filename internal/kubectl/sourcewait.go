@@ -18,9 +18,9 @@ func (o waitOptions) source(arguments []string) (scan.Query, error) {
 	query, err := parseQuery("wait", arguments)
 	switch {
 	case query.Pod != "":
-		return query, errors.New("a Pod is never updated: wait for its workload or its source, or use kubectl kick explain pod/NAME")
+		return query, errors.New("a Pod is never updated: wait for its workload, Secret or ConfigMap, or use kubectl kick explain pod/NAME")
 	case err == nil && o.selector != "":
-		return query, errors.New("a wait for a source covers every Pod: leave out -l")
+		return query, errors.New("a wait for a Secret or ConfigMap checks every Pod that uses it: remove -l")
 	default:
 		return query, err
 	}
@@ -141,7 +141,7 @@ func (p sourceProgress) conclude(s *session, name string, report *scan.Report, o
 	}
 	notes := slices.Concat(report.Legend(), report.Notes, []string{scan.BlindSpots})
 	if options.changedSince.String() == "" {
-		notes = append(notes, "If the value is copied from elsewhere, add --changed-since: a copy that is not updated yet looks fine.")
+		notes = append(notes, "If the value is synced from elsewhere, add --changed-since: until the sync, the Pods look up to date.")
 	}
 	for _, line := range slices.Concat(scan.Limited(copies), notes, scan.Limited(p.assumed)) {
 		s.say("%s", line)
@@ -150,7 +150,7 @@ func (p sourceProgress) conclude(s *session, name string, report *scan.Report, o
 	case p.pods == 0:
 		s.say("%s: nothing to wait for: no running Pod in %s refers to it", name, report.Anywhere())
 	case len(p.assumed) > 0:
-		s.say("%s: nothing is left to wait for, but not every Pod is verified; --strict fails in this case", name)
+		s.say("%s: nothing is left to wait for, but some Pods could not be verified; --strict makes this an error", name)
 	default:
 		s.say("%s: no Pod in %s has an old value (%s checked)", name, report.Anywhere(), words.Count(p.pods, "Pod", "Pods"))
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func TestWhatEndsAWaitForASource(t *testing.T) {
-	const waits, fails, qualified, succeeds = "waits", "fails", "not every Pod is verified", "has an old value"
+	const waits, fails, qualified, succeeds = "waits", "fails", "some Pods could not be verified", "has an old value"
 	written := time.Date(2026, 11, 30, 4, 0, 0, 0, time.UTC)
 	for name, tc := range map[string]struct {
 		state       scan.State

@@ -22,6 +22,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/kubectl/installation"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -35,10 +36,10 @@ func newStatus(p *plugin) *cobra.Command {
 	var options statusOptions
 	cmd := &cobra.Command{
 		Use:   "status [KIND/NAME]",
-		Short: "Show what waits, for what, and until when",
-		Long: "Shows the restarts that are waiting or under way: for what they wait, until when if that is known, and because\n" +
-			"of which changes.",
-		Example: "  kubectl kick status -A\n  kubectl kick status -n shop -w\n  kubectl kick status deployment/web --ended",
+		Short: "List the restarts that are waiting, running or failed",
+		Long: "Lists the restarts that are waiting, running or failed, with the reason, the end of the wait if it is known, and the\n" +
+			"changes that caused them. -o json and -o yaml include failed restarts only with --ended or KIND/NAME.",
+		Example: "  kubectl kick status -A\n  kubectl kick status -n shop -w\n  kubectl kick status deployment/web -o wide",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
 			_, _, _ = s.readablePolicies(ctx) // For its remark: a request may name a policy that the user cannot look up.
@@ -46,9 +47,9 @@ func newStatus(p *plugin) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.BoolVarP(&options.everywhere, "all-namespaces", "A", false, "Look at all namespaces")
-	flags.BoolVar(&options.ended, "ended", false, "Show requests that have ended, too")
-	flags.BoolVarP(&options.watch, "watch", "w", false, "Go on and show every change")
+	flags.BoolVarP(&options.everywhere, "all-namespaces", "A", false, "List restarts in all namespaces")
+	flags.BoolVar(&options.ended, "ended", false, "Also list the KickRequests that succeeded or needed no restart")
+	flags.BoolVarP(&options.watch, "watch", "w", false, "Keep watching, and print every change")
 	formatFlag(cmd, &options.as, formatText, formatWide, formatJSON, formatYAML)
 	return cmd
 }
@@ -56,9 +57,9 @@ func newStatus(p *plugin) *cobra.Command {
 func showStatus(ctx context.Context, s *session, options statusOptions, arguments []string) error {
 	encoded := options.as == formatJSON || options.as == formatYAML
 	if options.watch && encoded {
-		return fmt.Errorf("-w shows text alone; leave out -o %s", options.as)
+		return fmt.Errorf("-w only supports text output: remove -o %s", options.as)
 	}
-	wanted, err := requestFilter(arguments, options.ended)
+	wanted, err := requestFilter(arguments, options.ended, !encoded) // Scripts take an empty list to mean that no request is open.
 	if err != nil {
 		return err
 	}
@@ -86,13 +87,12 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		return err
 	}
 	if len(found) == 0 {
-		s.remark("%s", nothingFound(s.Namespace, options, arguments))
+		s.remark("%s", nothingFound(ctx, s, options, arguments))
 	}
-	remarkOnFailures(s.console, list.Items, options, arguments)
 	if len(found) == 0 || options.ended || len(arguments) > 0 { // A table of waits calls nothing up to date, and costs one list.
 		scopes := inspect.Scopes(s.Cluster, nil)
 		if policies, _ := scopes.Stored(ctx, string(s.In(options.everywhere))); scopes.LacksSecrets(policies) {
-			s.remark("%s, so their changes do not show here.", policy.SecretsNotFollowed)
+			s.remark("%s, so changes of Secrets are not listed.", policy.SecretsNotFollowed)
 		}
 	}
 	if !options.watch {
@@ -102,7 +102,7 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 		switch {
 		case len(arguments) > 0 && !wanted(r):
 		case kind == watch.Deleted:
-			s.remark("The request of %s in namespace %s is gone.", targetOf(r), r.Namespace)
+			s.remark("The KickRequest of %s in namespace %s was deleted.", targetOf(r), r.Namespace)
 		default:
 			s.NameCanary(ctx, r)
 			table.add(r, s.Now()) // A change shows even if it ends the request.
@@ -112,40 +112,32 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 	return (&follower{session: s, everywhere: options.everywhere, handle: show}).follow(ctx, list)
 }
 
-// remarkOnFailures counts the failed restarts that the table leaves out because they have ended.
-func remarkOnFailures(out console, requests []v1alpha1.KickRequest, options statusOptions, arguments []string) {
-	failed := 0
-	for i := range requests {
-		if requests[i].Status.Phase == v1alpha1.PhaseFailed {
-			failed++
-		}
-	}
-	if failed > 0 && !options.ended && len(arguments) == 0 {
-		out.remark("Failed restarts: %d; --ended shows them.", failed)
-	}
-}
-
-// requestFilter admits the request of the named workload. Without a name it admits the open requests, and the ended ones if asked.
-func requestFilter(arguments []string, ended bool) (func(*v1alpha1.KickRequest) bool, error) {
+// requestFilter admits the request of the named workload. Without a name it admits the open requests, and the others as asked.
+func requestFilter(arguments []string, ended, failed bool) (func(*v1alpha1.KickRequest) bool, error) {
 	if len(arguments) == 0 {
-		return func(r *v1alpha1.KickRequest) bool { return ended || !r.Status.Phase.Terminal() }, nil
+		return func(r *v1alpha1.KickRequest) bool {
+			shownFailure := failed && r.Status.Phase == v1alpha1.PhaseFailed
+			return ended || shownFailure || !r.Status.Phase.Terminal()
+		}, nil
 	}
 	key, err := parseWorkload("", arguments)
 	return func(r *v1alpha1.KickRequest) bool { return targetOf(r) == shown(key) }, err
 }
 
-func nothingFound(namespace string, options statusOptions, arguments []string) string {
-	where := "in namespace " + namespace
+func nothingFound(ctx context.Context, s *session, options statusOptions, arguments []string) string {
+	where := "in namespace " + s.Namespace
 	if options.everywhere {
 		where = "in any namespace"
+	} else if installed, _ := s.Manager(ctx); !installed.Watches(s.Namespace) { // The user may not be allowed to read KICK's settings.
+		return installation.NotWatched(s.Namespace).Error() + "."
 	}
-	if key, err := parseWorkload(namespace, arguments); err == nil {
-		return fmt.Sprintf("There is no request of %s %s.", shown(key), where)
+	if key, err := parseWorkload(s.Namespace, arguments); err == nil {
+		return fmt.Sprintf("There is no KickRequest for %s %s.", shown(key), where)
 	}
 	if options.ended {
-		return "There are no requests " + where + "."
+		return "There are no KickRequests " + where + "."
 	}
-	return "Nothing waits " + where + "."
+	return "There are no waiting, running or failed restarts " + where + "."
 }
 
 // statusTable shows requests, one a line.
@@ -195,7 +187,7 @@ func (t *statusTable) add(r *v1alpha1.KickRequest, now time.Time) {
 	t.row(r.Namespace, cells...)
 }
 
-// clusterHolder names the first cluster policy that holds a restart, empty for none.
+// clusterHolder names the first cluster policy that blocks a restart, empty for none.
 func clusterHolder(held *v1alpha1.Gate) string {
 	for _, name := range held.Policies {
 		if strings.HasPrefix(name, v1alpha1.KindClusterPolicy) {
@@ -220,7 +212,7 @@ func until(status *v1alpha1.KickRequestStatus, now time.Time) string {
 	}
 	switch holder, awaited := clusterHolder(gate), cmp.Or(gate.Canary, canary.Elsewhere); {
 	case gate.Reason == v1alpha1.ReasonCanaryFailed:
-		return awaited + " recovers, or the source is corrected"
+		return awaited + " recovers, or the change is fixed"
 	case gate.Reason == v1alpha1.ReasonAwaitingCopy:
 		return awaited + " gets the change"
 	case gate.Reason == v1alpha1.ReasonAwaitingCanary:
@@ -228,7 +220,7 @@ func until(status *v1alpha1.KickRequestStatus, now time.Time) string {
 	case holder == "":
 		return cmp.Or(end, "-")
 	case end == "":
-		return holder + " permits"
+		return holder + " allows the restart"
 	default:
 		return end + ", by " + holder
 	}

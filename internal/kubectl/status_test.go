@@ -82,29 +82,25 @@ func TestWatchingDoesNotShowWhatIsGoneAsWaiting(t *testing.T) {
 	}
 }
 
-// Other workloads may be waiting, so the output must not say "Nothing waits".
+// Other workloads may be waiting, so the output must not say that no restart waits.
 func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
 	waiting := &v1alpha1.KickRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-api"},
 		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "api"}},
 		Status:     v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate},
 	}
-	failed := waiting.DeepCopy()
-	failed.Namespace, failed.Status.Phase = "bank", v1alpha1.PhaseFailed
 	for name, tc := range map[string]struct {
 		options   statusOptions
 		arguments []string
 		want      string
 	}{
-		"one workload":             {statusOptions{}, []string{"deployment/web"}, "There is no request of deployment/web in namespace shop.\n"},
-		"one workload, everywhere": {statusOptions{everywhere: true}, []string{"deploy", "web"}, "There is no request of deployment/web in any namespace.\n"},
+		"one workload":             {statusOptions{}, []string{"deployment/web"}, "There is no KickRequest for deployment/web in namespace shop.\n"},
+		"one workload, everywhere": {statusOptions{everywhere: true}, []string{"deploy", "web"}, "There is no KickRequest for deployment/web in any namespace.\n"},
 		"all of the namespace":     {statusOptions{}, nil, ""},
-		"with a hidden failure":    {statusOptions{everywhere: true}, nil, "Failed restarts: 1; --ended shows them.\n"},
-		"with a shown failure":     {statusOptions{everywhere: true, ended: true}, nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out, remarks bytes.Buffer
-			s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(waiting, failed).Build(), time.Unix(0, 0), &out, &remarks)
+			s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(waiting).Build(), time.Unix(0, 0), &out, &remarks)
 			if err := showStatus(t.Context(), s, tc.options, tc.arguments); err != nil {
 				t.Fatal(err)
 			}
@@ -112,6 +108,42 @@ func TestNothingIsSaidOfWorkloadsThatWereNotAskedAbout(t *testing.T) {
 				t.Errorf("it says %q, want %q", &remarks, tc.want)
 			}
 		})
+	}
+}
+
+// Scripts that read JSON or YAML take an empty list to mean that no request is open.
+func TestStatusListsFailedRestartsWithoutAFlagOnlyInTables(t *testing.T) {
+	ended := func(name string, phase v1alpha1.Phase) client.Object {
+		return &v1alpha1.KickRequest{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-" + name},
+			Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: name}},
+			Status:     v1alpha1.KickRequestStatus{Phase: phase},
+		}
+	}
+	cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).
+		WithObjects(ended("broken", v1alpha1.PhaseFailed), ended("fine", v1alpha1.PhaseSucceeded)).Build()
+	for options, want := range map[statusOptions][2]bool{
+		{as: formatText}: {true, false}, {as: formatWide}: {true, false}, {as: formatText, ended: true}: {true, true},
+		{as: formatJSON}: {false, false}, {as: formatYAML}: {false, false}, {as: formatJSON, ended: true}: {true, true},
+	} {
+		var out bytes.Buffer
+		if err := showStatus(t.Context(), sessionOn(cluster, time.Unix(0, 0), &out, &out), options, nil); err != nil {
+			t.Fatal(err)
+		}
+		if got := [2]bool{strings.Contains(out.String(), "broken"), strings.Contains(out.String(), "fine")}; got != want {
+			t.Errorf("with %+v it shows\n%s", options, &out)
+		}
+	}
+}
+
+func TestStatusSaysWhenKICKDoesNotWatchTheNamespace(t *testing.T) {
+	for watched, want := range map[string]string{"bank": "--watch-namespaces", "bank,shop": "no waiting, running or failed restarts"} {
+		var out bytes.Buffer
+		cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(manager("--watch-namespaces=" + watched)).Build()
+		err := showStatus(t.Context(), sessionOn(cluster, time.Unix(0, 0), &out, &out), statusOptions{as: formatText}, nil)
+		if err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("KICK watches %s: error %v, output %q", watched, err, &out)
+		}
 	}
 }
 

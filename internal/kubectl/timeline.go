@@ -22,14 +22,14 @@ func newTimeline(p *plugin) *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use:   "timeline [KIND/NAME]",
-		Short: "Show changes, waits, restarts and rollouts on one axis",
-		Long: "Shows what happened to a workload, or to all of a namespace: changes, waits, restarts and rollouts, as text, as an\n" +
-			"SVG drawing or as a page of one file. It reads requests, which keep the last ten restarts of each workload, and events,\n" +
-			"which cover about the last hour.",
+		Short: "Show changes, waits, restarts and rollouts on a timeline",
+		Long: "Shows the changes, waits, restarts and rollouts of one workload or of a whole namespace, as text, an SVG image or an\n" +
+			"HTML page. It reads KickRequests, which keep the last ten restarts of each workload, and events, which cover about\n" +
+			"the last hour.",
 		Example: "  kubectl kick timeline deployment/web\n  kubectl kick timeline -A --since 2h -o html > kick.html",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: p.withSession(func(ctx context.Context, s *session, arguments []string) error {
-			wanted, err := requestFilter(arguments, true)
+			wanted, err := requestFilter(arguments, true, true)
 			if err != nil {
 				return err
 			}
@@ -44,7 +44,7 @@ func newTimeline(p *plugin) *cobra.Command {
 			}
 			var events corev1.EventList // The roles view and edit do not cover events.k8s.io.
 			if err := s.Client.List(ctx, &events, s.In(everywhere)); apierrors.IsForbidden(err) {
-				s.remark("Not seen: events, which you may not list; the timeline uses requests only.")
+				s.remark("Not seen: events, which you may not list; the timeline only uses KickRequests.")
 			} else if err != nil {
 				return fmt.Errorf("list the events: %w", err)
 			}
@@ -56,8 +56,8 @@ func newTimeline(p *plugin) *cobra.Command {
 			return write(p.Out, as, made, made.WriteText)
 		}),
 	}
-	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Look at all namespaces")
-	durationFlag(cmd, &since, "since", 0, "How far to look back, such as 2h or 7d (default: a day, or as far as the requests remember)")
+	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Include all namespaces")
+	durationFlag(cmd, &since, "since", 0, "How far to go back, such as 2h or 7d (default: a day, or the oldest recorded restart)")
 	formatFlag(cmd, &as, formatText, formatSVG, formatHTML, formatJSON, formatYAML)
 	return cmd
 }

@@ -22,23 +22,23 @@ type waitOptions struct {
 	changedSince       pastTime
 }
 
-const waitHelp = `Waits until the Pods of each workload have every change of its Secrets and ConfigMaps that was made before the call, and
-until an earlier manual restart is complete. It fails if a restart fails, if no policy selects a workload, or if --timeout ends.
-The last line of a workload names the Pods that KICK cannot verify. With --strict, such Pods make it fail.
+const waitHelp = `Waits until the Pods of each workload have every change of its Secrets and ConfigMaps that was made before you ran the
+command, and until an earlier manual restart is complete. It fails if a restart fails, if no policy selects a workload, or if
+--timeout expires. The last line for each workload names any Pods that KICK cannot verify. With --strict, such Pods are an error.
 
-A value from an external store reaches the cluster later, through a copied Secret or the Secrets Store CSI driver. Set
---changed-since to the time of your change in the store. Then wait also needs at least one source of each workload to have
-changed since that time, and every Pod to have mounted its CSI volumes since. It names the sources that have changed.
+A value from an external store reaches the cluster with a delay, through a synced Secret or the Secrets Store CSI driver. Set
+--changed-since to the time of your change in the store. The command then also waits until at least one Secret or ConfigMap of
+each workload has changed since that time, and until every Pod has mounted its CSI volumes since then. It prints what changed.
 
-With secret/NAME or configmap/NAME, it waits until no Pod has an old value, whoever owns the Pod, and names the Pods that nothing
-will restart. Use this form before you revoke a password. -A covers the sources of that name in all namespaces, and with
---changed-since each of them has to have changed.`
+With secret/NAME or configmap/NAME, the command waits until no Pod has an old value, including the Pods of Jobs and of workloads
+that KICK does not manage. It names the Pods that nothing will restart. Use this form before you revoke a password. -A checks
+the Secrets or ConfigMaps of that name in all namespaces. With --changed-since, each of those copies must have changed.`
 
 func newWait(p *plugin) *cobra.Command {
 	var options waitOptions
 	cmd := &cobra.Command{
 		Use:   "wait (KIND/NAME... | secret/NAME | configmap/NAME | [KIND[,KIND]] -l SELECTOR)",
-		Short: "Wait until workloads, or all users of a Secret or ConfigMap, have the changes made so far",
+		Short: "Wait until workloads, or all Pods that use a Secret or ConfigMap, are up to date",
 		Long:  waitHelp,
 		Example: "  kubectl kick wait secret/db -A --strict --timeout 30m\n" +
 			"  kubectl kick wait deployment/web statefulset/orders --timeout 10m\n" +
@@ -64,10 +64,10 @@ func newWait(p *plugin) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVarP(&options.selector, "selector", "l", "", "Wait for the workloads with these labels")
-	flags.BoolVarP(&options.everywhere, "all-namespaces", "A", false, "With -l or a source, look at all namespaces")
-	flags.BoolVar(&options.strict, "strict", false, "Fail if some Pod may still run with old content, such as one below a partition")
+	flags.BoolVarP(&options.everywhere, "all-namespaces", "A", false, "With -l, secret/NAME or configmap/NAME, check all namespaces")
+	flags.BoolVar(&options.strict, "strict", false, "Fail if a Pod cannot be verified, for example below a StatefulSet partition")
 	flags.Var(&options.changedSince, "changed-since", "Also wait for a change since this time, such as 2026-11-30T04:12:00Z or 10m (ago)")
-	durationFlag(cmd, &options.timeout, "timeout", 0, "How long to wait; 0 for as long as it takes")
+	durationFlag(cmd, &options.timeout, "timeout", 0, "How long to wait; 0 means no limit")
 	return cmd
 }
 
@@ -81,9 +81,9 @@ func (o waitOptions) workloads(namespace string, arguments []string) (selection,
 	case err != nil:
 		return chosen, err
 	case named && o.selector != "":
-		return chosen, errors.New("names cannot be combined with -l: leave out the names or the flag")
+		return chosen, errors.New("names cannot be combined with -l: remove the names or the flag")
 	case named && o.everywhere:
-		return chosen, errors.New("a workload is named within one namespace: write -n NAMESPACE, or use -A with -l")
+		return chosen, errors.New("-A cannot be combined with the name of a workload: use -n NAMESPACE, or -A with -l")
 	case named:
 		return chosen, nil
 	}
@@ -157,7 +157,7 @@ func (g *waitGroup) add(ctx context.Context, key workload.Key) error {
 		return err
 	}
 	if key != w.key {
-		g.say("%s: its template runs as %s", g.name(key), shown(w.key))
+		g.say("%s: waiting for %s, which runs its Pod template", g.name(key), shown(w.key))
 	}
 	if !slices.ContainsFunc(g.open, func(other *waiter) bool { return other.key == w.key }) {
 		g.open = append(g.open, w)
@@ -209,9 +209,9 @@ func (g *waitGroup) name(key workload.Key) string {
 
 func gaveUp(ctx context.Context, name, last string) error {
 	if last == "" {
-		return fmt.Errorf("%s waiting for %s before anything was known", whyStopped(ctx), name)
+		return fmt.Errorf("%s waiting for %s before the first check finished", whyStopped(ctx), name)
 	}
-	return fmt.Errorf("%s waiting for %s; this cancels no restart; last state: %s", whyStopped(ctx), name, last)
+	return fmt.Errorf("%s waiting for %s; this does not cancel any restart; last state: %s", whyStopped(ctx), name, last)
 }
 
 // whyStopped tells the end of --timeout from an interrupt.

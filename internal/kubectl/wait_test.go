@@ -73,15 +73,15 @@ func manager(arguments ...string) *appsv1.Deployment {
 
 func TestWaitingSaysOnceWhatItWaitsFor(t *testing.T) {
 	out, err := waitOn(t, manager("--watch-namespaces=bank,shop"))
-	if err == nil || out != "KICK has yet to read the Secret a"+inspect.IfUnread+"\n" {
+	if err == nil || out != "waiting for KICK to read the Secret a"+inspect.IfUnread+"\n" {
 		t.Errorf("it says\n%s%v", out, err)
 	}
 }
 
 func TestWaitFailsWithoutKICK(t *testing.T) {
 	for want, objects := range map[string][]client.Object{
-		"no KICK is in namespace kick-system":  nil,
-		"KICK does not work in namespace shop": {manager("--watch-namespaces=bank")},
+		"KICK was not found in namespace kick-system": nil,
+		"--watch-namespaces":                          {manager("--watch-namespaces=bank")},
 	} {
 		t.Run(want, func(t *testing.T) {
 			if out, err := waitOn(t, objects...); err == nil || !strings.Contains(err.Error(), want) {
@@ -129,7 +129,7 @@ func TestTheWaitGoesOnWhileAnOldPodShutsDown(t *testing.T) {
 			Rollout: rollout.State{Complete: true}, Snapshot: freshness.Snapshot{Pods: []freshness.Pod{old}},
 		}
 		seen, err := w.conclude(explain.Input{Facts: facts})
-		if err != nil || seen.over != over || !over && !strings.Contains(seen.line, "shutting down: 1") {
+		if err != nil || seen.over != over || !over && !strings.Contains(seen.line, "1 old Pod is still shutting down") {
 			t.Errorf("to be gone by %s: %+v, %v", leavesBy, seen, err)
 		}
 	}
@@ -140,13 +140,13 @@ func TestWaitRefusesWhatNamesNoWorkloads(t *testing.T) {
 		options   waitOptions
 		arguments []string
 	}{
-		"wait needs a workload":        {waitOptions{everywhere: true}, nil},
-		"names of the workloads":       {waitOptions{}, []string{"deployment"}},
-		"or -l SELECTOR":               {waitOptions{selector: " "}, nil},
-		"is no label selector":         {waitOptions{selector: "a b"}, nil},
-		"cannot be combined with -l":   {waitOptions{selector: "a=b"}, []string{"deployment/web"}},
-		"named within one namespace":   {waitOptions{everywhere: true}, []string{"deployment/web"}},
-		"no workload of any namespace": {waitOptions{everywhere: true, selector: "a=b"}, nil},
+		"wait needs a workload":                {waitOptions{everywhere: true}, nil},
+		"names of the workloads":               {waitOptions{}, []string{"deployment"}},
+		"or -l SELECTOR":                       {waitOptions{selector: " "}, nil},
+		"is not a label selector":              {waitOptions{selector: "a b"}, nil},
+		"cannot be combined with -l":           {waitOptions{selector: "a=b"}, []string{"deployment/web"}},
+		"-A cannot be combined":                {waitOptions{everywhere: true}, []string{"deployment/web"}},
+		"no workload matches in any namespace": {waitOptions{everywhere: true, selector: "a=b"}, nil},
 	} {
 		s := sessionOn(fake.NewClientBuilder().WithScheme(connection.Scheme()).Build(), time.Unix(0, 0), io.Discard, io.Discard)
 		if err := waitForWorkloads(t.Context(), s, tc.options, tc.arguments); err == nil || !strings.Contains(err.Error(), want) {

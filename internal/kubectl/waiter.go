@@ -55,7 +55,7 @@ func checkWatched(ctx context.Context, cluster *connection.Cluster, namespace st
 	case err != nil:
 		return err
 	case installed == nil:
-		return fmt.Errorf("no KICK is in namespace %s; if it is elsewhere, say so with --kick-namespace", cluster.KickNamespace)
+		return fmt.Errorf("KICK was not found in namespace %s; if it runs elsewhere, set --kick-namespace", cluster.KickNamespace)
 	case !installed.Watches(namespace):
 		return installation.NotWatched(namespace)
 	default:
@@ -105,7 +105,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		input.Warnings = append(input.Warnings, "not seen: "+unseen)
 	}
 	if !gathered.Scope.Managed() {
-		return checkResult{}, fmt.Errorf("%s, so KICK brings no change to its Pods", notManaged(w.key))
+		return checkResult{}, fmt.Errorf("%s, so KICK will not restart it", notManaged(w.key))
 	}
 	if found := assess.Of(input.Status(), &gathered, input.Settings.TTL, w.cluster.Now()); found.TemplateUsedElsewhere {
 		return checkResult{}, fmt.Errorf("cannot wait for %s: %s", shown(w.key), found.Sentence())
@@ -117,7 +117,7 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 		return checkResult{line: missing}, err
 	}
 	if w.followManual(target, input); w.redirected {
-		return checkResult{line: "KICK has yet to take up the redirected restart"}, nil
+		return checkResult{line: "KICK has not yet processed the restart that its webhook redirected"}, nil
 	}
 	result, err := w.concludeSince(input)
 	result.typos = deps.Typos(target.Described().Annotations, target.Described().PodAnnotations)
@@ -184,7 +184,7 @@ func (w *waiter) learnChanges(ctx context.Context, target *workload.Workload, in
 	}
 	for _, reading := range readings {
 		if !w.reached(reading, runs) {
-			return fmt.Sprintf("KICK has yet to read the %s %s%s", reading.Source.Kind, reading.Source.Name, inspect.IfUnread), nil
+			return fmt.Sprintf("waiting for KICK to read the %s %s%s", reading.Source.Kind, reading.Source.Name, inspect.IfUnread), nil
 		}
 	}
 	w.awaited, w.readings = facts.ObservedIn(readings), readings
@@ -226,8 +226,8 @@ func (w *waiter) conclude(input explain.Input) (checkResult, error) {
 	case status != nil && !status.Phase.Terminal():
 		return checkResult{line: progress(input.Request)}, nil
 	case len(review.Lacked) == 0 && len(review.Leaving.Pods) > 0:
-		return checkResult{line: fmt.Sprintf("old Pods that are still shutting down: %d", len(review.Leaving.Pods))}, nil
+		return checkResult{line: words.Count(len(review.Leaving.Pods), "old Pod is", "old Pods are") + " still shutting down"}, nil
 	default:
-		return checkResult{line: "some Pod lacks a change: KICK has yet to take it up, or waits for the end of a rollout"}, nil
+		return checkResult{line: "some Pods are stale: KICK has not processed the change yet, or waits for a rollout to finish"}, nil
 	}
 }

@@ -17,7 +17,7 @@ import (
 // checkResult says whether the wait is over, and if so whether with exceptions. It holds the line to print.
 type checkResult struct {
 	over, excepted bool
-	// assumed are the sources whose change counts as carried without a proof.
+	// assumed are the sources whose change the Pods are assumed to have.
 	assumed []deps.Source
 	// leftOut are the sources of the workload that do not count. unfollowed are those that only Pods name.
 	leftOut, unfollowed []deps.Source
@@ -39,7 +39,7 @@ func delivered(input explain.Input, review assess.Review, readings []facts.Readi
 		}
 		if !result.excepted && lacksOtherKeys(&input.Facts, reading) {
 			result.excepted = true
-			result.line = "KICK follows only the keys that the template reads, and a Pod from before the last change reads others: " +
+			result.line = "KICK only follows the keys that the Pod template uses, but a Pod from before the last change uses other keys: " +
 				"check it with kubectl kick wait " + reading.Source.Entry()
 		}
 	}
@@ -57,11 +57,11 @@ func lacksOtherKeys(known *assess.Facts, reading facts.Reading) bool {
 	return lacks && reading.LastChange.After(reading.ChangedAt)
 }
 
-// tell ends a wait that began at some time. It claims nothing for a source that KICK has not judged.
+// tell ends a wait that began at some time. It says nothing of a source that KICK has not checked.
 func (r checkResult) tell(s *session, name string, began time.Time, strict bool) error {
 	doubt := r.doubt()
 	if strict && doubt != "" {
-		return fmt.Errorf("some Pods of %s may run with old content: %s", name, doubt)
+		return fmt.Errorf("some Pods of %s may still have old values: %s", name, doubt)
 	}
 	for _, warning := range r.warnings {
 		s.say("%s: warning: %s", name, warning)
@@ -74,14 +74,14 @@ func (r checkResult) tell(s *session, name string, began time.Time, strict bool)
 	}
 	claim := "the Pods have every change made before " + utc(began)
 	if r.mountsCSI {
-		claim = "the Pods have what the driver last fetched for their CSI volumes, and their Secrets and ConfigMaps as of " + utc(began)
+		claim = "the Pods have the files that the CSI driver last fetched, and their Secrets and ConfigMaps as of " + utc(began)
 	}
 	switch {
 	case len(r.unfollowed) > 0:
-		s.say("%s: KICK does not follow the sources that only the Pods name: %s", name, someSources(r.unfollowed))
+		s.say("%s: KICK does not follow these sources, because they are not in the Pod template: %s", name, someSources(r.unfollowed))
 	case doubt != "":
 	case len(r.leftOut) > 0:
-		s.say("%s: %s, except in the sources that do not count: %s", name, claim, someSources(r.leftOut))
+		s.say("%s: %s, except in the sources that KICK does not follow: %s", name, claim, someSources(r.leftOut))
 	case len(r.warnings) > 0:
 		s.say("%s: %s, in the sources that KICK follows", name, claim)
 	default:
@@ -90,7 +90,7 @@ func (r checkResult) tell(s *session, name string, began time.Time, strict bool)
 	if r.proof != "" {
 		s.say("%s: %s", name, r.proof)
 	} else if r.mountsCSI {
-		s.say("%s: KICK cannot see a change in the store that the driver has not fetched; --changed-since TIME waits for it", name)
+		s.say("%s: KICK cannot see a change that the CSI driver has not fetched yet; to wait for one, add --changed-since TIME", name)
 	}
 	s.say("%s: %s", name, r.line)
 	return nil
@@ -111,7 +111,7 @@ func (r checkResult) doubt() string {
 }
 
 func (r checkResult) onTrust() string {
-	return "the last write of " + someSources(r.assumed) + " is taken as carried without a proof, because of adoption: Trust"
+	return "because of adoption: Trust, KICK assumes without checking that the Pods have the last write of " + someSources(r.assumed)
 }
 
 func someSources(sources []deps.Source) string {

@@ -55,10 +55,10 @@ func (w *waiter) checkMounts(gathered *assess.Facts, result sinceResult) sinceRe
 	}
 	for _, mount := range gathered.Mounts {
 		if !mount.MountedSince.IsZero() && mount.MountedSince.Before(bound) {
-			result.pending = fmt.Sprintf("nothing shows that every Pod has new files of %s since %s; if the CSI driver's rotation is off, "+
-				"only new Pods get them: %s", mount.Class.Source, utc(w.since), remedy)
+			result.pending = fmt.Sprintf("cannot verify that every Pod got new files of %s since %s; if the CSI driver's rotation is off, "+
+				"only new Pods get the files, so run: %s", mount.Class.Source, utc(w.since), remedy)
 		}
 	}
-	result.proofs = append(result.proofs, "every Pod mounted its CSI volumes after "+utc(bound)+", and has the store's changes up to then")
+	result.proofs = append(result.proofs, "every Pod mounted its CSI volumes after "+utc(bound)+", so it has the changes made until then")
 	return result
 }

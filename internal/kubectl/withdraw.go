@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/wish"
 )
 
-// withdraw takes back the restarts by hand that have not begun.
+// withdraw cancels the manual restarts that have not started.
 func withdraw(ctx context.Context, s *session, chosen selection) error {
 	targets, failures := chosen.read(ctx, s.Cluster)
 	deadline := s.Now().Add(answerPatience)
@@ -29,19 +29,19 @@ func withdraw(ctx context.Context, s *session, chosen selection) error {
 		case err != nil:
 			failures = errors.Join(failures, fmt.Errorf("withdraw the restart of %s: %w", name, err))
 		case after == nil:
-			s.say("%s: no restart by hand waits", name)
+			s.say("%s: no manual restart is waiting", name)
 		default:
 			rest := ""
 			if left := answered(ctx, s.Cluster, after, deadline); concerns(left, after.Generation) && !left.Status.Phase.Terminal() {
-				rest = "; the request stays open because of " + causes(&left.Status)
+				rest = "; the KickRequest stays open because of " + causes(&left.Status)
 			}
-			s.say("%s: withdrew the restart that %s asked for%s", name, before.Spec.Manual.RequestedBy, rest)
+			s.say("%s: withdrew the restart that %s requested%s", name, before.Spec.Manual.RequestedBy, rest)
 		}
 	}
 	return failures
 }
 
-// removeManual returns the request before and after the removal, or nil if no restart by hand waits. The write fails if KICK decides
+// removeManual returns the request before and after the removal, or nil if no manual restart waits. The write fails if KICK decides
 // on the restart meanwhile.
 func removeManual(ctx context.Context, s *session, target *workload.Workload) (before, after *v1alpha1.KickRequest, err error) {
 	before, err = s.Request(ctx, target)
@@ -49,7 +49,7 @@ func removeManual(ctx context.Context, s *session, target *workload.Workload) (b
 	case err != nil:
 		return nil, nil, err
 	case redirecting(target, before):
-		return nil, nil, errors.New("KICK has yet to take up a redirected restart; try again in a moment")
+		return nil, nil, errors.New("KICK has not yet processed a restart that its webhook redirected; try again in a moment")
 	case before == nil:
 		return nil, nil, nil
 	case stored.WishWaits(before):
@@ -57,13 +57,13 @@ func removeManual(ctx context.Context, s *session, target *workload.Workload) (b
 		after.Spec.Manual = nil
 		return before, after, s.Client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
 	case before.Status.Phase == v1alpha1.PhaseExecuting && before.Status.CurrentRollout != nil && before.Status.CurrentRollout.Manual:
-		return nil, nil, errors.New("it has begun; `kubectl rollout undo` takes a rollout back")
+		return nil, nil, errors.New("the restart has already started; to roll it back, use `kubectl rollout undo`")
 	default:
 		return nil, nil, nil
 	}
 }
 
-// redirecting reports whether a workload carries a redirected restart that has not reached its request, which may be nil.
+// redirecting reports whether a workload has a redirected restart that has not reached its request, which may be nil.
 func redirecting(target *workload.Workload, present *v1alpha1.KickRequest) bool {
 	carried := wish.In(target.Object().GetAnnotations())
 	return !carried.At.IsZero() && (present == nil || !carried.TakenBy(present))

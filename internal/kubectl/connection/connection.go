@@ -53,7 +53,7 @@ func Scheme() *runtime.Scheme {
 func Open(flags *genericclioptions.ConfigFlags, version string) (*Cluster, error) {
 	namespace, _, err := flags.ToRawKubeConfigLoader().Namespace()
 	if err != nil {
-		return nil, fmt.Errorf("find out the namespace: %w", err)
+		return nil, fmt.Errorf("determine the namespace: %w", err)
 	}
 	config, err := flags.ToRESTConfig()
 	if err != nil {
@@ -97,7 +97,7 @@ func (c *Cluster) Workloads() *workload.Client {
 func (c *Cluster) Workload(ctx context.Context, key workload.Key) (*workload.Workload, error) {
 	target, err := c.Workloads().Read(ctx, key)
 	if err == nil && target == nil {
-		err = fmt.Errorf("%s is not in namespace %s", key.ID(), key.Namespace)
+		err = fmt.Errorf("%s was not found in namespace %s", key.ID(), key.Namespace)
 	}
 	return target, err
 }

@@ -39,7 +39,7 @@ func (c *Cluster) Request(ctx context.Context, target *workload.Workload) (*v1al
 	case apierrors.IsNotFound(err) || err == nil && present.Spec.TargetRef.UID != target.UID():
 		return nil, nil
 	case err != nil:
-		return nil, fmt.Errorf("get the request of %s: %w", target.Key, err)
+		return nil, fmt.Errorf("get the KickRequest of %s: %w", target.Key, err)
 	default:
 		return present, nil
 	}
@@ -49,7 +49,7 @@ func (c *Cluster) Request(ctx context.Context, target *workload.Workload) (*v1al
 func (c *Cluster) Requests(ctx context.Context, everywhere bool) (*v1alpha1.KickRequestList, error) {
 	list := &v1alpha1.KickRequestList{}
 	if err := c.Client.List(ctx, list, c.In(everywhere)); err != nil {
-		return nil, fmt.Errorf("list the requests: %w", err)
+		return nil, fmt.Errorf("list KickRequests: %w", err)
 	}
 	return list, nil
 }

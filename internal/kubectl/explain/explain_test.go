@@ -2,6 +2,7 @@ package explain_test
 
 import (
 	"encoding/json"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -104,11 +105,11 @@ var situations = map[string]struct {
 	// says is what the text has to contain, beside what the golden file holds.
 	says string
 }{
-	"stale":           {situation(asked), explain.ActionRestart, "older than the change"},
-	"no-request":      {situation(), explain.ActionRestart, "Request:    none"},
+	"stale":           {situation(asked), explain.ActionRestart, "older than the last change of Secret/db"},
+	"no-request":      {situation(), explain.ActionRestart, "is about to restart"},
 	"outside-windows": {situation(manage(nights()), asked), explain.ActionWait, "2026-08-07T02:00:00+02:00"},
-	"quiet":           {situation(manage(gentle()), asked), explain.ActionWait, "CLOSED   quiet period"},
-	"fresh":           {situation(func(in *explain.Input) { in.Facts.Pods = in.Facts.Pods[1:] }), explain.ActionNothing, "Fresh"},
+	"quiet":           {situation(manage(gentle()), asked), explain.ActionWait, "(until 2026-08-06T12:30:00Z)"},
+	"fresh":           {situation(func(in *explain.Input) { in.Facts.Pods = in.Facts.Pods[1:] }), explain.ActionNothing, "is up to date\n"},
 	"stuck": {situation(func(in *explain.Input) {
 		stamp := "2026-08-06T12:00:01Z"
 		in.Facts.Stamp, in.Facts.Revision.CreatedAt = stamp, at(1)
@@ -122,13 +123,14 @@ var situations = map[string]struct {
 				},
 			},
 		}}
-	}), explain.ActionNothing, "Pod web-1-a came to its node at 2026-08-06T11:30:10Z, before the change"},
+		in.Request.Status.Conditions[0].Message = "the Deployment exceeded its progress deadline"
+	}), explain.ActionNothing, "Pod web-1-a was scheduled at 2026-08-06T11:30:10Z, before the change"},
 	"shutting-down": {situation(func(in *explain.Input) {
 		in.Facts.Pods[0].LeavesSince, in.Facts.Pods[0].LeavesBy = at(590), at(620)
-	}, asked), explain.ActionWait, "old ones are still shutting down: web-1-a"},
+	}, asked), explain.ActionWait, "shutting down"},
 	"by-revision": {situation(func(in *explain.Input) {
 		in.Facts.Revision.CreatedAt, in.Facts.Pods = at(5), in.Facts.Pods[1:]
-	}), explain.ActionNothing, "the revision"},
+	}), explain.ActionNothing, "a revision"},
 	"recreated-immutable": {situation(func(in *explain.Input) {
 		in.Facts.Reborn, in.Facts.Pods = []deps.Source{db}, in.Facts.Pods[1:]
 	}, asked), explain.ActionNothing, "but Pods may have old content of the Secret db"},
@@ -137,15 +139,15 @@ var situations = map[string]struct {
 		in.Facts.Pods[0].Fetches = append([]deps.Reference{
 			{Source: deps.Source{Kind: v1alpha1.Secret, Name: "mesh"}}, {Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}},
 		}, in.Facts.References...)
-	}), explain.ActionNothing, "only the Pods name it"},
+	}), explain.ActionNothing, "not in the Pod template"},
 	"trusted": {situation(manage(v1alpha1.KickPolicySpec{Adoption: v1alpha1.AdoptionTrust}), firstRead, asked), explain.ActionNothing, "adoption: Trust"},
 	"fresh-but-left-out": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		delete(in.Facts.Changes, config)
 		in.Standings[config] = explain.SourceState{Standing: explain.NotCovered, Detail: "an annotation of Reloader excludes or ignores it"}
 	}, asked), explain.ActionNothing, "each source that KICK follows"},
-	"not-managed": {situation(manage()), explain.ActionNothing, "none selects the workload"},
-	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), asked), explain.ActionWait, "a (suspended)"},
+	"not-managed": {situation(manage()), explain.ActionNothing, "selects this workload"},
+	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), asked), explain.ActionWait, "a (restarts are suspended)"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		in.Facts.Unread = []string{"the ConfigMap settings"}
@@ -159,7 +161,7 @@ var situations = map[string]struct {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		delete(in.Facts.Changes, config)
 		in.Facts.Unobserved = []string{"the ConfigMap " + config.Name}
-		in.Standings[config] = explain.SourceState{Standing: explain.Unobserved, Detail: "KICK has yet to read it for the first time"}
+		in.Standings[config] = explain.SourceState{Standing: explain.Unobserved, Detail: "KICK has not read it yet"}
 	}, asked), explain.ActionWait, "KICK has yet to read the ConfigMap settings for the first time"},
 	"dry-run":      {situation(manage(v1alpha1.KickPolicySpec{DryRun: true}), asked), explain.ActionWait, "DryRun"},
 	"two-policies": {situation(manage(nights(), gentle()), asked), explain.ActionWait, "a, b"},
@@ -167,7 +169,7 @@ var situations = map[string]struct {
 		in.Facts.Missing = []string{"the Secret tls"}
 		tls := deps.Source{Kind: v1alpha1.Secret, Name: "tls"}
 		in.Facts.References = append(in.Facts.References, deps.Reference{Source: tls, Required: true, Readers: []deps.Reader{{}}})
-		in.Standings[tls] = explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and new Pods do not start without it"}
+		in.Standings[tls] = explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and new Pods cannot start without it"}
 	}, asked), explain.ActionWait, "MissingSource"},
 	"rolling-out": {situation(func(in *explain.Input) {
 		in.Facts.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}
@@ -198,7 +200,7 @@ var situations = map[string]struct {
 		in.Facts.Manual = &v1alpha1.ManualRestart{
 			RequestedAt: metav1.NewMicroTime(at(590)), RequestedBy: "anna", Reason: "new licence", Override: true,
 		}
-	}, asked), explain.ActionRestart, "overridden by anna"},
+	}, asked), explain.ActionRestart, "bypassed with an override by anna"},
 	"history": {situation(asked, func(in *explain.Input) {
 		micro := func(seconds int) metav1.MicroTime { return metav1.NewMicroTime(at(seconds)) }
 		sources := []v1alpha1.SourceChange{{Kind: db.Kind, Name: db.Name}}
@@ -211,19 +213,30 @@ var situations = map[string]struct {
 			Result: v1alpha1.ReasonRolloutFailed, Failure: "the Deployment exceeded its progress deadline",
 		}}
 	}), explain.ActionRestart, `Manual anna, Secret db; waited 3d (OutsideSchedule); with override; reason: "leaked\npassword"`},
+	"restarting": {situation(asked, func(in *explain.Input) {
+		in.Facts.Stamp, in.Facts.Revision.CreatedAt = in.Request.Status.CurrentRollout.Stamp, at(600)
+		in.Facts.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}
+		in.Request.Status = request.Next(in.Request.Status, in.Facts, in.Settings, in.Now).Status
+	}), explain.ActionFollow, "is restarting"},
+	"no-sources": {situation(func(in *explain.Input) {
+		in.Facts.References, in.Facts.Changes, in.Facts.Pods = nil, nil, nil
+	}), explain.ActionNothing, "needs no restart"},
+	"stale-during-a-rollout": {situation(func(in *explain.Input) {
+		in.Facts.Rollout, in.Facts.CreatedAt = rollout.State{Message: "1 of 2 Pods are updated"}, at(5)
+	}), explain.ActionNothing, "plans no restart"},
 	"without-the-ledger": {situation(func(in *explain.Input) {
 		in.Facts.Changes, in.Blind = freshness.Changes{}, true
-		in.Standings[db] = explain.SourceState{Standing: explain.Unseen, Detail: "when it changed is in the ledger"}
-		in.Unseen = []string{"the ledger, which knows when sources changed: you may not list kickledgers in namespace kick-system"}
+		in.Standings[db] = explain.SourceState{Standing: explain.Unseen, Detail: "its change time is in the ledger"}
+		in.Unseen = []string{"the ledger, which records when sources changed: you may not list kickledgers in namespace kick-system"}
 	}), explain.ActionUnknown, "Not seen"},
 	"without-the-sources": {situation(func(in *explain.Input) {
 		in.Guessed = true
-		in.Standings[db] = explain.SourceState{Standing: explain.Counts, Detail: "you may not read its metadata; the time is KICK's"}
-	}, asked), explain.ActionUnknown, "you may not check"},
+		in.Standings[db] = explain.SourceState{Standing: explain.Counts, Detail: "you cannot read it; KICK recorded this time"}
+	}, asked), explain.ActionUnknown, "you cannot check"},
 	"without-the-pods": {situation(asked, func(in *explain.Input) {
 		in.PodsUnseen, in.Facts.Pods = true, nil
-		in.Unseen = []string{"what runs under the workload: pods is forbidden"}
-	}), explain.ActionUnknown, "the decision depends on"},
+		in.Unseen = []string{"the Pods and revisions of the workload: pods is forbidden"}
+	}), explain.ActionUnknown, "you cannot list the Pods"},
 }
 
 func TestReportsAsText(t *testing.T) {
@@ -281,18 +294,70 @@ func TestReportsAsJSON(t *testing.T) {
 	golden.Compare(t, "outside-windows.json", string(encoded)+"\n")
 }
 
-func TestAReasonThatRepeatsThePhaseIsShownOnce(t *testing.T) {
-	report := explain.Report{
-		Request:  &explain.Request{Name: "deployment-web", Phase: "Succeeded", Reason: "Succeeded", Message: "done"},
-		Decision: explain.Decision{Action: explain.ActionNothing, Phase: "Succeeded", Reason: "Succeeded", Message: "done"},
+func textOf(t *testing.T, in explain.Input) string {
+	t.Helper()
+	var text strings.Builder
+	if err := explain.Of(in).WriteText(&text); err != nil {
+		t.Fatal(err)
 	}
+	return text.String()
+}
+
+func TestOnlyFullyCheckedPodsAreCalledUpToDate(t *testing.T) {
+	fresh := func(in *explain.Input) { in.Facts.Pods = in.Facts.Pods[1:] }
+	for want, edit := range map[string]func(*explain.Input){
+		"is up to date": func(in *explain.Input) {
+			in.Facts.Pods[0].Fetches = []deps.Reference{{Source: deps.Source{Kind: v1alpha1.ConfigMap, Name: "kube-root-ca.crt"}}}
+		},
+		"is up to date as far as you can see":             func(in *explain.Input) { in.Unseen = []string{"the ledger"} },
+		"is up to date for the sources that KICK follows": func(in *explain.Input) { in.Warnings = []string{"a typo"} },
+		"cannot be verified":                              func(in *explain.Input) { in.Standings[db] = explain.SourceState{Standing: explain.Unseen} },
+	} {
+		if got := explain.Of(situation(fresh, edit)).Answer.State; got != want {
+			t.Errorf("the workload %s, want %q", got, want)
+		}
+	}
+	deleted := situation(fresh, func(in *explain.Input) { in.Facts.Missing = []string{"the Secret tls"} })
+	if got := explain.Of(deleted).Answer.State; got != "cannot be verified" {
+		t.Errorf("without a required Secret the workload %s", got)
+	}
+	for name, tc := range situations {
+		report := explain.Of(tc.in)
+		settled := report.Verdict.Outcome == explain.Fresh && report.Decision.Action == explain.ActionNothing
+		if strings.Contains(report.Answer.State, "up to date") && !settled {
+			t.Errorf("%s: the workload %s, with %+v and %+v", name, report.Answer.State, report.Verdict, report.Decision)
+		}
+	}
+}
+
+func TestTheTextGivesTheReasonOnceAndNoAdviceAboutTheClusterCA(t *testing.T) {
+	for name, tc := range situations {
+		text, message := textOf(t, tc.in), explain.Of(tc.in).Decision.Message
+		if strings.Count(text, message) > 1 || strings.Contains(text, "kube-root-ca.crt") {
+			t.Errorf("%s:\n%s", name, text)
+		}
+	}
+}
+
+func TestTheManualShowsARealAnswer(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/kubectl-kick.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer, _, _ := strings.Cut(textOf(t, situations["stale"].in), "\n\n")
+	if !strings.Contains(string(page), strings.ReplaceAll(answer, "\n", "\n    ")+"\n\n") {
+		t.Errorf("the page does not show\n%s", answer)
+	}
+}
+
+func TestAReasonThatRepeatsThePhaseIsShownOnce(t *testing.T) {
+	report := explain.Report{Request: &explain.Request{Name: "deployment-web", Phase: "Succeeded", Reason: "Succeeded", Message: "done"}}
+	report.Decision.Action = explain.ActionUnknown
 	var text strings.Builder
 	if err := report.WriteText(&text); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"deployment-web: Succeeded: done", "nothing to do (Succeeded): done"} {
-		if !strings.Contains(text.String(), want) {
-			t.Errorf("want %q in\n%s", want, &text)
-		}
+	if want := "deployment-web (Succeeded): done"; !strings.Contains(text.String(), want) {
+		t.Errorf("want %q in\n%s", want, &text)
 	}
 }

@@ -16,13 +16,13 @@ func linksOf(in Input, explanation request.Explanation) []Link {
 	}
 	var links []Link
 	for _, answer := range explanation.Gate {
-		link := Link{Name: string(answer.Name), Open: answer.Block == nil}
+		link := Link{Name: string(answer.Name), Open: answer.Block == nil, Notable: answer.Overridden || answer.Name == gate.LinkCanary}
 		switch {
 		case answer.Block != nil:
 			link.Reason, link.Detail = answer.Block.Reason, answer.Block.Message
 			link.OpensAt = cmp.Or(answer.Block.OpensAt, answer.Block.EndsAt)
 		case answer.Overridden:
-			link.Detail = "closed, and overridden by " + in.Facts.Manual.RequestedBy
+			link.Detail = "bypassed with an override by " + in.Facts.Manual.RequestedBy
 		default:
 			link.Detail = answer.WhyOpen(explanation.Asked)
 		}
@@ -46,7 +46,7 @@ func recordedRole(r *v1alpha1.KickRequest) string {
 		return ""
 	}
 	if proceed := r.Spec.Proceed; proceed != nil && proceed.Stamp == r.Status.CurrentRollout.ID() {
-		return proceed.RequestedBy + " has let the others go on"
+		return proceed.RequestedBy + " allowed the waiting workloads to proceed"
 	}
 	return r.Status.CurrentRollout.Canary
 }

@@ -54,9 +54,9 @@ func (in Input) Status() *v1alpha1.KickRequestStatus {
 // UnseenSelection says what is known of a workload that none of the readable policies selects.
 func (in Input) UnseenSelection() string {
 	if in.Request != nil && in.Request.Status.Ready().Reason != v1alpha1.ReasonNotManaged {
-		return "the KickRequest shows that KICK manages the workload, by a policy that you may not read"
+		return "the KickRequest shows that KICK manages the workload, through a policy that you cannot read"
 	}
-	return "a policy that you may not read may select the workload"
+	return "a policy that you cannot read may select the workload"
 }
 
 // LeftOut lists the sources of the workload whose changes do not count.
@@ -77,8 +77,16 @@ type SourceState struct {
 	GeneratedBy string
 }
 
+const notSelected = "no KickPolicy or ClusterKickPolicy selects this workload"
+
 // Of makes the report.
 func Of(in Input) Report {
+	r := detailsOf(in)
+	r.Answer = answerOf(in, r)
+	return r
+}
+
+func detailsOf(in Input) Report {
 	r := Report{
 		Namespace: in.Namespace, Workload: strings.ToLower(string(in.Kind)) + "/" + in.Name, Now: in.Now, Unseen: in.Unseen,
 		Policies: in.Facts.Scope.Names(), Force: ForceOf(in.Facts.Scope),
@@ -92,12 +100,12 @@ func Of(in Input) Report {
 		r.Request, r.History = requestOf(in.Request), in.Request.Status.History
 	}
 	if r.PoliciesUnseen = len(in.PoliciesUnseen) > 0; r.PoliciesUnseen && !in.Facts.Scope.Managed() {
-		r.Verdict, r.Decision = Verdict{Outcome: Undecided, Text: "cannot check: " + in.UnseenSelection()}, undecidable(in)
+		r.Verdict, r.Decision = Verdict{Outcome: Undecided, Text: in.UnseenSelection()}, undecidable(in)
 		return r
 	}
 	if !in.Facts.Scope.Managed() && in.Request == nil {
-		r.Verdict = Verdict{Outcome: Undecided, Text: "not judged: no policy selects the workload"}
-		r.Decision = Decision{Action: ActionNothing, Message: "no KickPolicy of the namespace selects the workload"}
+		r.Verdict = Verdict{Outcome: Undecided, Text: notSelected}
+		r.Decision = Decision{Action: ActionNothing, Message: notSelected}
 		return r
 	}
 	explanation := request.Explain(in.Status(), in.Facts, in.Settings, in.Now)
@@ -112,13 +120,15 @@ func Of(in Input) Report {
 	}
 	r.Evidence, r.Verdict, r.FirstSight = evidenceOf(explanation.Proofs), explanation.Verdict(in.LeftOut()), explanation.OnFirstSights()
 	for _, source := range slices.Concat(explanation.Unfollowed, explanation.Standard) {
-		detail := "only the Pods name it; to follow it, annotate the workload with " + deps.ExtraSources + ": " + declaring(in, source)
-		r.Sources = append(r.Sources, Source{Name: source.String(), Standing: NotCovered, Detail: detail})
+		detail := "not in the Pod template; to follow it, annotate the workload with " + deps.ExtraSources + ": " + declaring(in, source)
+		standard := assess.OfServiceAccounts(source)
+		r.Sources = append(r.Sources, Source{Name: source.String(), Standing: NotCovered, Detail: detail, Standard: standard})
 	}
+	r.assumed = len(explanation.Assumed) > 0 || len(explanation.Changes) == 0
 	r.Decision = decisionOf(in, explanation)
 	if r.Verdict.Outcome == assess.OutcomeFresh && in.mayFollowMore() {
-		r.Verdict = Verdict{Outcome: Undecided, Text: "the Pods are up to date by the policies that you may read, " +
-			"but another policy may follow further changes"}
+		r.Verdict = Verdict{Outcome: Undecided, Text: "the Pods have the changes that your policies follow, " +
+			"but a policy that you cannot read may follow other changes"}
 		if r.Decision.Action == ActionNothing {
 			r.Decision = undecidable(in)
 		}
@@ -138,9 +148,9 @@ func (in Input) mayFollowMore() bool {
 func (in Input) unknown() string {
 	switch {
 	case in.Blind:
-		return "the change times of the sources cannot be read"
+		return "you cannot read KICK's ledger, which records when Secrets and ConfigMaps changed"
 	case in.PodsUnseen:
-		return "the Pods cannot be seen"
+		return "you cannot list the Pods or the revisions of the workload"
 	default:
 		return ""
 	}
@@ -199,7 +209,7 @@ func sourcesOf(in Input) []Source {
 		at := manual.RequestedAt.Time
 		detail := cmp.Or(manual.Reason, "no reason given")
 		if manual.Override {
-			detail += "; past windows and GitOps"
+			detail += "; with --override"
 		}
 		sources = append(sources, Source{
 			Name: "Manual/" + manual.RequestedBy, Standing: Counts, ChangedAt: &at, Detail: detail, ReadBy: []string{"every container"},
@@ -242,7 +252,7 @@ func evidenceOf(lines freshness.Lines) []Evidence {
 func unchecked(changes freshness.Changes) (evidence []Evidence) {
 	for _, source := range changes.Newest() {
 		evidence = append(evidence, Evidence{
-			Source: source.String(), ChangedAt: changes[source], Proof: freshness.Unproven, Text: "not proved: the Pods cannot be seen",
+			Source: source.String(), ChangedAt: changes[source], Proof: freshness.Unproven, Text: "not checked",
 		})
 	}
 	return evidence
@@ -251,31 +261,31 @@ func unchecked(changes freshness.Changes) (evidence []Evidence) {
 func proofText(line *freshness.Line) string {
 	switch line.Proof {
 	case freshness.ByStamp:
-		return "carried: KICK issued the present restartedAt for the state up to " + stamp(line.Bound)
+		return "up to date, because KICK's last restart covers the changes up to " + stamp(line.Bound)
 	case freshness.ByRevision:
-		return "carried: the revision that all Pods have is no older; it was made at " + stamp(line.Bound)
+		return "up to date, because all Pods belong to a revision that was created at " + stamp(line.Bound)
 	case freshness.ByEviction:
-		return "carried: no Pod is older than spec.restartAt, which is " + stamp(line.Bound)
+		return "up to date, because no Pod is older than spec.restartAt, " + stamp(line.Bound)
 	case freshness.ByTrust:
-		return "taken as carried: the policies have adoption: Trust, and KICK did not see this content change"
+		return "assumed up to date, because the policies set adoption: Trust and KICK has not seen the content change"
 	case freshness.ByPods:
 		if line.Kind == v1alpha1.SecretProviderClass {
-			return "carried: no Pod's status shows a rotation since its containers started"
+			return "up to date, because no Pod's status shows a rotation since its containers started"
 		}
 		if len(line.Readings) == 0 {
-			return "carried: no Pod reads it"
+			return "not used by any Pod"
 		}
-		return "carried: no Pod that reads it can have older content"
+		return "up to date"
 	default:
-		return "not proved: a Pod is older than the change"
+		return "stale"
 	}
 }
 
 var grounds = map[freshness.Ground]string{
 	freshness.Older:       "before the change",
-	freshness.Younger:     "no earlier than the change",
+	freshness.Younger:     "not before the change",
 	freshness.Awaited:     "and could not start without this content",
-	freshness.Undisturbed: "with this content, and has run since before the content left",
+	freshness.Undisturbed: "with the same content as now, and has kept running since before the reverted change",
 }
 
 func readingLines(line *freshness.Line) []string {
@@ -284,13 +294,13 @@ func readingLines(line *freshness.Line) []string {
 	}
 	var lines []string
 	for _, reading := range line.Readings {
-		did, at := "came to its node", reading.ScheduledAt
+		did, at := "was scheduled", reading.ScheduledAt
 		if line.Kind == v1alpha1.Manual {
 			did, at = "was created", reading.CreatedAt
 		}
 		text := fmt.Sprintf("Pod %s %s at %s, %s", reading.Name, did, at.UTC().Format(time.RFC3339), grounds[reading.Ground])
 		if reading.Ground == freshness.Unplaced {
-			text = fmt.Sprintf("Pod %s has no node yet, so it has read nothing", reading.Name)
+			text = fmt.Sprintf("Pod %s is not scheduled yet, so it will read the current content", reading.Name)
 		}
 		lines = append(lines, text)
 	}
@@ -312,11 +322,9 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 	decision := Decision{Action: ActionWait, Phase: string(step.Status.Phase), Reason: ready.Reason, Message: ready.Message}
 	switch {
 	case step.Stamp != "" && in.Guessed:
-		return Decision{Action: ActionUnknown, Message: "a restart seems due, but you may not check whether every required source exists" +
-			quoteRequest(in.Request)}
+		return Decision{Action: ActionUnknown, Message: "you cannot check whether all required Secrets and ConfigMaps exist"}
 	case step.Stamp != "" && len(in.PoliciesUnseen) > 0:
-		return Decision{Action: ActionUnknown, Message: "a restart seems due, but a policy that you may not read may block it" +
-			quoteRequest(in.Request)}
+		return Decision{Action: ActionUnknown, Message: "a policy that you cannot read may block the restart"}
 	case step.Stamp != "":
 		decision.Action = ActionRestart
 	case in.Facts.ToRead() != "" && provisional(step.Status.Phase, decision.Reason):
@@ -333,11 +341,11 @@ func decisionOf(in Input, explanation request.Explanation) Decision {
 }
 
 func undecidable(in Input) Decision {
-	missing := "objects that could not be read"
+	missing := "objects that you cannot read"
 	if in.Blind {
-		missing = "the ledger"
+		missing = "the ledger, which you cannot read"
 	}
-	return Decision{Action: ActionUnknown, Message: "the decision depends on " + missing + quoteRequest(in.Request)}
+	return Decision{Action: ActionUnknown, Message: "KICK's next step depends on " + missing}
 }
 
 // withoutRequest is the decision for a workload that needs no request.
@@ -346,9 +354,9 @@ func withoutRequest(in Input) Decision {
 	case in.Facts.ToRead() != "":
 		return Decision{Action: ActionWait, Message: in.Facts.ToRead()}
 	case !in.Facts.Rollout.Complete:
-		return Decision{Action: ActionNothing, Message: "a change leads to a request; Pods are judged when the rollout is complete"}
+		return Decision{Action: ActionNothing, Message: "KICK checks the Pods when the rollout is complete, or after the next change"}
 	default:
-		return Decision{Action: ActionNothing, Message: "there is no request, and none is needed; the next change leads to one"}
+		return Decision{Action: ActionNothing, Message: "no restart is needed until the next change"}
 	}
 }
 
@@ -357,13 +365,4 @@ func provisional(phase v1alpha1.Phase, reason string) bool {
 	return phase.Terminal() || reason == v1alpha1.ReasonMissingSource
 }
 
-// quoteRequest quotes the status of the request.
-func quoteRequest(object *v1alpha1.KickRequest) string {
-	if object == nil {
-		return ""
-	}
-	said := requestOf(object)
-	return fmt.Sprintf("; the request shows %s: %s", phaseAndReason(said.Phase, said.Reason), said.Message)
-}
-
-func stamp(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.000000Z07:00") }
+func stamp(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.999999Z07:00") }

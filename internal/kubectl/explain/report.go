@@ -39,6 +39,9 @@ type Report struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Unseen lists what the plugin could not read, and how that limits the report.
 	Unseen []string `json:"unseen,omitempty"`
+	Answer Answer   `json:"-"`
+	// assumed is true if only adoption: Trust covers some change.
+	assumed bool
 }
 
 // Request summarizes the stored KickRequest of the workload.
@@ -64,7 +67,7 @@ const (
 )
 
 // KindLeftOut begins the Detail of a source whose kind no policy follows.
-const KindLeftOut = "the sourceKinds of the policies leave out its kind"
+const KindLeftOut = "discovery.sourceKinds of the policies leaves out this kind"
 
 // Source is one Secret or ConfigMap that the workload consumes, or a person who asked for a restart.
 type Source struct {
@@ -80,9 +83,11 @@ type Source struct {
 	Detail  string   `json:"detail,omitempty"`
 	// GeneratedBy names the owner of the workload that controls the source.
 	GeneratedBy string `json:"generatedBy,omitempty"`
+	// Standard is true for a source that the cluster adds to every Pod. The text leaves it out.
+	Standard bool `json:"-"`
 }
 
-// Evidence says whether the Pods carry one change, and gives the proof.
+// Evidence says whether the Pods have one change, and gives the proof.
 type Evidence struct {
 	Source    string          `json:"source"`
 	ChangedAt time.Time       `json:"changedAt"`
@@ -101,7 +106,7 @@ const (
 // Verdict is the core's result for the Pods.
 type Verdict = assess.Verdict
 
-// Link is one link of the gate.
+// Link is one check of the gate.
 type Link struct {
 	Name   string `json:"name"`
 	Open   bool   `json:"open"`
@@ -109,6 +114,8 @@ type Link struct {
 	Detail string `json:"detail"`
 	// OpensAt is when it opens, if that is known.
 	OpensAt string `json:"opensAt,omitempty"`
+	// Notable is true if the text shows the Detail even though the check passes.
+	Notable bool `json:"-"`
 }
 
 // Action is what KICK does next.

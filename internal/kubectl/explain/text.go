@@ -1,8 +1,10 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,65 +12,45 @@ import (
 	"github.com/kick-dev/kick/internal/report"
 )
 
-// WriteText writes the report for people.
+// WriteText writes the answer, and then the evidence for it.
 func (r Report) WriteText(out io.Writer) error {
 	w := text.NewWriter(out)
-	w.Line("%s in namespace %s", r.Workload, r.Namespace)
+	w.Line("State:  %s in namespace %s %s", r.Workload, r.Namespace, r.Answer.State)
+	w.Line("Why:    %s", r.Answer.Why)
+	w.Line("To do:  %s\n", strings.ReplaceAll(r.Answer.ToDo, "WORKLOAD", r.Workload+" -n "+r.Namespace))
 	w.Table(func(row func(cells ...string)) {
-		row("  Policies:", policies(r))
-		if r.Request != nil {
-			row("  Request:", requestLine(r.Request))
-		} else {
-			row("  Request:", "none")
+		if len(r.Policies) > 0 {
+			row("Policies:", strings.Join(r.Policies, ", ")+forces[r.Force])
 		}
-		row("  Rollout:", r.Rollout)
+		if r.Request != nil {
+			row("KickRequest:", r.requestLine())
+		}
+		if _, detail, _ := strings.Cut(r.Rollout, ": "); detail == "" || !strings.Contains(r.Answer.Why, detail) {
+			row("Rollout:", r.Rollout)
+		}
+		if r.Verdict.Outcome == Undecided && r.Decision.Action != ActionNothing && !strings.Contains(r.Verdict.Text, r.Answer.Why) {
+			row("Pods:", r.Verdict.Text)
+		}
 	})
 	w.List("Warnings", r.Warnings)
 	w.List("Not seen", r.Unseen)
-	r.writeHistory(w)
 	r.writeSources(w)
 	r.writeEvidence(w)
-	w.Line("\nLatest change: %s", latest(r.LatestChange))
-	w.Line("Verdict: %s: %s", r.Verdict.Outcome, r.Verdict.Text)
-	r.writeGate(w)
-	r.writeDecision(w)
+	w.List("Checks before a restart", r.checks())
+	r.writeHistory(w)
 	return w.Err()
 }
 
-func policies(r Report) string {
-	if len(r.Policies) == 0 && r.PoliciesUnseen {
-		return "unknown, see below"
-	}
-	if len(r.Policies) == 0 {
-		return "none selects the workload"
-	}
-	names := strings.Join(r.Policies, ", ")
-	switch r.Force {
-	case "Suspended":
-		if len(r.Policies) > 1 {
-			return names + " (a suspension holds the workload)"
-		}
-		return names + " (suspended)"
-	case "DryRun":
-		return names + " (dry run)"
-	default:
-		return names
-	}
-}
+var forces = map[string]string{"Suspended": " (restarts are suspended)", "DryRun": " (dry run)"}
 
-func requestLine(request *Request) string {
-	if request.Reason == "" {
-		return request.Name + ": new, KICK has not looked at it yet"
+// requestLine adds the stored message only if the plugin has no result of its own.
+func (r Report) requestLine() string {
+	state := slices.Compact([]string{r.Request.Phase, cmp.Or(r.Request.Reason, "not processed yet")})
+	line := r.Request.Name + " (" + strings.Join(state, ", ") + ")"
+	if r.Decision.Action == ActionUnknown && r.Request.Message != "" {
+		line += ": " + r.Request.Message
 	}
-	return fmt.Sprintf("%s: %s: %s", request.Name, phaseAndReason(request.Phase, request.Reason), request.Message)
-}
-
-// phaseAndReason leaves out a reason that repeats the phase.
-func phaseAndReason(phase, reason string) string {
-	if phase == reason {
-		return reason
-	}
-	return phase + ", " + reason
+	return line
 }
 
 func (r Report) writeHistory(w *text.Writer) {
@@ -79,7 +61,7 @@ func (r Report) writeHistory(w *text.Writer) {
 	w.Table(func(row func(cells ...string)) {
 		row("  STARTED", "TOOK", "RESULT", "BECAUSE OF")
 		for _, record := range r.History {
-			took, result := "-", "under way"
+			took, result := "-", "running"
 			if record.EndedAt != nil {
 				took, result = text.Duration(record.EndedAt.Sub(record.StartedAt.Time).Round(time.Second)), record.Result
 			}
@@ -96,14 +78,14 @@ var standings = map[Standing]string{
 }
 
 func (r Report) writeSources(w *text.Writer) {
-	w.Line("\nSources")
-	if len(r.Sources) == 0 {
-		w.Line("  none: the Pod template refers to no Secret and no ConfigMap")
+	sources := slices.DeleteFunc(slices.Clone(r.Sources), func(source Source) bool { return source.Standard })
+	if len(sources) == 0 {
 		return
 	}
+	w.Line("\nSources")
 	w.Table(func(row func(cells ...string)) {
-		row("  NAME", "CHANGED", "COUNTS", "READ BY", "KEYS", "NOTE")
-		for _, source := range r.Sources {
+		row("  NAME", "CHANGED", "FOLLOWED", "READ BY", "KEYS", "NOTE")
+		for _, source := range sources {
 			changed, keys := "-", "all"
 			if source.ChangedAt != nil {
 				changed = stamp(*source.ChangedAt)
@@ -127,56 +109,38 @@ func (r Report) writeEvidence(w *text.Writer) {
 	if len(r.Evidence) == 0 {
 		return
 	}
-	w.Line("\nEvidence that the Pods carry them")
+	w.Line("\nEvidence")
 	for _, evidence := range r.Evidence {
-		w.Line("  %s, changed %s", evidence.Source, stamp(evidence.ChangedAt))
-		w.Line("    %s", evidence.Text)
+		w.Line("  %s: %s", evidence.Source, evidence.Text)
 		for _, line := range evidence.Lines {
-			w.Line("      %s", line)
+			w.Line("    %s", line)
 		}
 	}
 }
 
-func (r Report) writeGate(w *text.Writer) {
-	if len(r.Gate) == 0 {
-		return
-	}
-	w.Line("\nGate")
-	w.Table(func(row func(cells ...string)) {
-		for _, link := range r.Gate {
-			if link.Open {
-				row("  open", link.Name, link.Detail)
-				continue
-			}
-			detail := link.Reason + ": " + link.Detail
-			if link.OpensAt != "" && !strings.Contains(detail, link.OpensAt) {
-				detail += " (until " + link.OpensAt + ")"
-			}
-			row("  CLOSED", link.Name, detail)
+// checks lists the checks of the gate, except the one that the answer names. Those that simply pass share the last line.
+func (r Report) checks() (lines []string) {
+	var passed []string
+	for _, link := range r.Gate {
+		switch {
+		case link.Open && link.Notable:
+			lines = append(lines, link.Name+": "+link.Detail)
+		case link.Open:
+			passed = append(passed, link.Name)
+		case !strings.Contains(r.Answer.Why, link.Detail):
+			lines = append(lines, fmt.Sprintf("blocked by %s (%s): %s", link.Name, link.Reason, link.until(link.Detail)))
 		}
-	})
+	}
+	if len(passed) > 0 && r.Decision.Action != ActionUnknown {
+		lines = append(lines, "not blocked by: "+strings.Join(passed, ", "))
+	}
+	return lines
 }
 
-var actions = map[Action]string{
-	ActionNothing: "nothing to do", ActionWait: "wait", ActionRestart: "restart now", ActionFollow: "follow the rollout",
-	ActionUnknown: "unknown",
-}
-
-func (r Report) writeDecision(w *text.Writer) {
-	decision := r.Decision
-	state := ""
-	if decision.Phase != "" {
-		state = " (" + phaseAndReason(decision.Phase, decision.Reason) + ")"
+// until adds the end of the block to a message that lacks it.
+func (l Link) until(message string) string {
+	if strings.Contains(message, l.OpensAt) {
+		return message
 	}
-	w.Line("\nDecision: %s%s: %s", actions[decision.Action], state, decision.Message)
-	if decision.RecheckAt != nil {
-		w.Line("Decided again at %s, or when something happens", decision.RecheckAt.UTC().Format(time.RFC3339))
-	}
-}
-
-func latest(at *time.Time) string {
-	if at == nil {
-		return "none on record"
-	}
-	return stamp(*at)
+	return message + " (until " + l.OpensAt + ")"
 }

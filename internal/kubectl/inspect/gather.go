@@ -89,7 +89,7 @@ func (r *factReader) read(ctx context.Context, scopes *facts.Scopes) (assess.Fac
 	for _, err := range failures {
 		switch {
 		case apierrors.IsForbidden(err):
-			r.note("what runs under the workload: %s", reasonOf(err))
+			r.note("the Pods and revisions of the workload: %s", reasonOf(err))
 		case err != nil:
 			return assess.Facts{}, err
 		}
@@ -109,7 +109,7 @@ func (r *factReader) askRelease(ctx context.Context, g *facts.Gathering) error {
 	}
 	err := g.AskRelease(ctx)
 	if release := &g.Facts.Release; release.Unseen {
-		r.note("the Helm release %s: you may not list its records, so only the request shows a wait for it", release.ID)
+		r.note("the Helm release %s: you may not list its records, so only the KickRequest can show a wait for Helm", release.ID)
 	}
 	return err
 }
@@ -150,8 +150,8 @@ func (r *factReader) askOwners(ctx context.Context, g *facts.Gathering) {
 	} {
 		for _, asked := range providers {
 			if (asked == provider || asked == v1alpha1.ProviderAuto) && availability.Presence == gitops.Unreadable {
-				r.note("the objects of %s: %s; so the links of the gate that ask it are shown closed, and may be open to KICK",
-					provider, cmp.Or(availability.Message, "they could not be listed"))
+				r.note("the objects of %s: %s; the GitOps checks are shown as blocked, but may pass for KICK",
+					provider, cmp.Or(availability.Message, "the list request failed"))
 			}
 		}
 	}
@@ -162,9 +162,9 @@ func (r *factReader) noteMissingLedger(gathered assess.Facts, fromRequest int) (
 	switch {
 	case r.HasLedger() || r.previews() || !gathered.Scope.Managed():
 	case fromRequest > 0:
-		r.note("without the ledger, the change times come from the request of the workload")
+		r.note("without the ledger, the change times come from the workload's KickRequest")
 	case len(gathered.References) > len(gathered.Unreadable):
-		r.note("without the ledger, the change times are unknown and the Pods cannot be judged")
+		r.note("without the ledger, the change times are unknown and the Pods cannot be checked")
 		return true
 	}
 	return false

@@ -52,11 +52,11 @@ func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*I
 	installed, err := cluster.Manager(ctx)
 	switch {
 	case apierrors.IsForbidden(err):
-		i.note("the settings of KICK: you may not read Deployments in namespace %s, so the defaults are assumed", cluster.KickNamespace)
+		i.note("KICK's settings: you may not list Deployments in namespace %s, so the plugin assumes the defaults", cluster.KickNamespace)
 	case err != nil:
 		return nil, err
 	case installed == nil:
-		i.note("KICK itself: no Deployment of it is in namespace %s; if it is elsewhere, say so with --kick-namespace",
+		i.note("KICK's Deployment: not found in namespace %s; if KICK runs in another namespace, set --kick-namespace",
 			cluster.KickNamespace)
 	case !installed.Watches(namespace):
 		i.note("%v", installation.NotWatched(namespace))
@@ -65,7 +65,7 @@ func New(ctx context.Context, cluster *connection.Cluster, namespace string) (*I
 	i.ledger, err = ledger.Read(ctx, cluster.Client, cluster.KickNamespace, namespace)
 	switch {
 	case apierrors.IsForbidden(err):
-		i.note("the ledger, which knows when sources changed: you may not list kickledgers in namespace %s", cluster.KickNamespace)
+		i.note("the ledger, which records when sources changed: you may not list kickledgers in namespace %s", cluster.KickNamespace)
 	case err != nil:
 		return nil, err
 	}
@@ -96,7 +96,9 @@ func (i *Inspector) Report(ctx context.Context, target *workload.Workload) (expl
 	i.cluster.NameCanary(ctx, input.Request)
 	report := explain.Of(input)
 	if !i.installed.Watches(target.Key.Namespace) {
-		report.Decision = explain.Decision{Action: explain.ActionNothing, Message: "KICK does not work in this namespace"}
+		report.Decision = explain.Decision{Action: explain.ActionNothing, Message: "KICK does not watch this namespace"}
+		const toDo = "add the namespace to the chart value watchNamespaces"
+		report.Answer = explain.Answer{State: "is not managed by KICK", Why: report.Decision.Message, ToDo: toDo}
 	}
 	return report, nil
 }

@@ -25,13 +25,13 @@ func noteMounts(target *workload.Workload, gathered *assess.Facts, states map[de
 		state := explain.SourceState{Standing: explain.Counts, Detail: "no Pod's files have changed since its containers started"}
 		switch {
 		case len(mount.Stale) > 0:
-			state.Detail = "the files have changed under " + words.Some(mount.Stale)
+			state.Detail = "the mounted files have changed in " + words.Some(mount.Stale)
 		case mount.Doubt != "":
-			state = explain.SourceState{Standing: explain.Unseen, Detail: "KICK cannot tell whether it has rotated: " + mount.Doubt}
+			state = explain.SourceState{Standing: explain.Unseen, Detail: "KICK cannot check for a rotation: " + mount.Doubt}
 		case mount.Mismatch != "":
 			state.Detail = "Pods may have old content: " + mount.Mismatch
 		case podsUnseen:
-			state = explain.SourceState{Standing: explain.Unseen, Detail: "only the Pods show its rotations"}
+			state = explain.SourceState{Standing: explain.Unseen, Detail: "you cannot list the Pods, which show its rotations"}
 		}
 		states[mount.Class.Source] = state
 	}

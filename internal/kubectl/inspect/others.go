@@ -40,7 +40,7 @@ func (r *factReader) askOthers(ctx context.Context, g *facts.Gathering) error {
 	}
 	err = g.AskPeers(ctx, func(_ context.Context, key workload.Key) (*v1alpha1.KickRequest, error) { return others[key], nil })
 	if apierrors.IsForbidden(err) {
-		r.note("the other consumers of the sources, among which are the canaries: %s", reasonOf(err))
+		r.note("the other workloads that use the sources, including the canaries: %s", reasonOf(err))
 		g.Facts.Peers, err = &canary.Peers{}, nil
 	}
 	return err
@@ -54,7 +54,7 @@ func (r *factReader) otherRequests(ctx context.Context) (map[workload.Key]*v1alp
 	var list v1alpha1.KickRequestList
 	err := r.cluster.Client.List(ctx, &list)
 	if apierrors.IsForbidden(err) {
-		r.note("restarts in other namespaces: you may not list kickrequests there, so only those in this one are counted")
+		r.note("restarts in other namespaces: you may not list kickrequests there, so concurrency limits only count this namespace")
 		err = r.cluster.Client.List(ctx, &list, client.InNamespace(r.target.Key.Namespace))
 	}
 	if err != nil {

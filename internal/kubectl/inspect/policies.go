@@ -55,7 +55,7 @@ func (i *Inspector) Scopes() *facts.Scopes {
 	return scopes
 }
 
-// policyReader serves the policies that the user may see. The user may lack all rights outside one namespace.
+// policyReader serves the policies that the user may see. The user may lack all permissions outside one namespace.
 type policyReader struct {
 	client.Reader
 	installed *installation.Manager
@@ -69,7 +69,7 @@ type policyReader struct {
 func (r *policyReader) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
 	err := r.Reader.Get(ctx, key, object, options...)
 	if _, is := object.(*corev1.Namespace); is && apierrors.IsForbidden(err) {
-		r.unseen = []string{"the labels of the namespace, by which ClusterKickPolicies select it: you may not get the namespace"}
+		r.unseen = []string{"the labels of the namespace, which ClusterKickPolicies select by: you may not get the namespace"}
 		object.SetLabels(map[string]string{corev1.LabelMetadataName: key.Name})
 		return nil
 	}

@@ -50,7 +50,7 @@ func AskForReadings(ctx context.Context, writer client.Writer, target *workload.
 	case err != nil:
 		return nil, fmt.Errorf("ask KICK for its last read of the Secrets and ConfigMaps: %w", err)
 	case answer == "":
-		return nil, fmt.Errorf("KICK does not work in namespace %s, or lacks the webhook %s; `kubectl kick doctor` looks for the cause",
+		return nil, fmt.Errorf("KICK does not watch namespace %s, or its webhook %s is missing; run `kubectl kick doctor`",
 			target.Key.Namespace, registration.Sources)
 	}
 	if err := json.Unmarshal([]byte(answer), &readings); err != nil {

@@ -16,7 +16,7 @@ import (
 const AssumeReadAfter = 15 * time.Second
 
 // IfUnread ends a sentence about a write that the ledger lacks.
-const IfUnread = " (if that takes over a minute, KICK cannot write its ledger, or is older than this plugin)"
+const IfUnread = " (if this takes more than a minute, KICK cannot write its ledger or is older than this plugin)"
 
 // records stands in for the records that KICK holds of the sources of one workload.
 type records struct {

@@ -44,7 +44,7 @@ func (s *standings) read(ctx context.Context, scopes *facts.Scopes, target *work
 	for _, p := range policies {
 		if !scope.Managed() && p.Honors() && p.Covers(target.Described()) {
 			s.warnings = append(s.warnings,
-				p.Title()+" honours the annotations of other tools, and none of them switches the workload on, or one switches it off")
+				p.Title()+" follows the annotations of other tools, but no annotation enables this workload, or one disables it")
 		}
 	}
 	for _, reference := range references {
@@ -84,7 +84,7 @@ func (s *standings) standing(
 ) explain.SourceState {
 	switch {
 	case metadata == nil && reference.Required:
-		return explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and new Pods do not start without it"}
+		return explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and new Pods cannot start without it"}
 	case metadata == nil:
 		return explain.SourceState{Standing: explain.Missing, Detail: "does not exist, and is optional"}
 	case metadata.Labels[policy.IgnoreLabel] == "true":
@@ -107,7 +107,7 @@ func (s *standings) standing(
 func (s *standings) omitted(omission policy.Omission) explain.SourceState {
 	state := explain.SourceState{Standing: explain.NotCovered, Detail: omissions[omission]}
 	if len(s.records.policies.unseen) > 0 {
-		state.Detail += "; a policy that you may not read may follow it"
+		state.Detail += "; a policy that you cannot read may follow it"
 	}
 	return state
 }
@@ -115,7 +115,7 @@ func (s *standings) omitted(omission policy.Omission) explain.SourceState {
 // unmanaged is the state of a source whose workload none of the readable policies selects.
 func (s *standings) unmanaged() explain.SourceState {
 	if len(s.records.policies.unseen) > 0 {
-		return explain.SourceState{Standing: explain.Unseen, Detail: "depends on policies that you may not read"}
+		return explain.SourceState{Standing: explain.Unseen, Detail: "depends on policies that you cannot read"}
 	}
 	return explain.SourceState{Standing: explain.NotCovered, Detail: "no policy selects the workload"}
 }
@@ -123,7 +123,7 @@ func (s *standings) unmanaged() explain.SourceState {
 var omissions = map[policy.Omission]string{
 	policy.Unfollowed: explain.KindLeftOut,
 	policy.Unselected: "no dependencySelector of the policies selects it",
-	policy.Unasked:    "the annotations that the policies honour do not ask for it",
+	policy.Unasked:    "the workload's Reloader or Wave annotations do not ask for it",
 	policy.Excluded:   "an annotation of Reloader excludes or ignores it",
 	policy.Generated:  "an owner of the workload generates it, and the policies have generatedSources: Ignore",
 }
@@ -135,7 +135,7 @@ func (s *standings) recorded(key source.Key, metadata *metav1.PartialObjectMetad
 	case record == nil && s.records.ledger == nil:
 		return explain.SourceState{Standing: explain.Unseen, Detail: "its change time is in the ledger"}
 	case record == nil:
-		return explain.SourceState{Standing: explain.Unobserved, Detail: "KICK has yet to read it for the first time"}
+		return explain.SourceState{Standing: explain.Unobserved, Detail: "KICK has not read it yet"}
 	case record.ResourceVersion != metadata.ResourceVersion:
 		return explain.SourceState{Standing: explain.Unread, Detail: "written since KICK last read it"}
 	default:
@@ -154,7 +154,7 @@ func (s *standings) unseen(key source.Key, refusal error) *observation.Record {
 	if record == nil {
 		return nil
 	}
-	s.bySource[key.Source] = explain.SourceState{Standing: explain.Counts, Detail: "you may not read its metadata; the time is KICK's"}
+	s.bySource[key.Source] = explain.SourceState{Standing: explain.Counts, Detail: "you cannot read it; KICK recorded this time"}
 	return record
 }
 

@@ -63,7 +63,7 @@ func (s *Schema) Instead(path string) string {
 	meant := cmp.Or(Meant(name, slices.Sorted(maps.Keys(places))), synonyms[name])
 	switch {
 	case len(places[meant]) > 0:
-		return "write it at " + strings.Join(slices.Sorted(slices.Values(places[meant])), " or ")
+		return "move this field to " + strings.Join(slices.Sorted(slices.Values(places[meant])), " or ")
 	case slices.Contains(siblings, "matchLabels"):
 		return "write labels under matchLabels"
 	default:

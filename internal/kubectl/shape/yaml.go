@@ -14,9 +14,9 @@ var slips = []struct {
 	sign   *regexp.Regexp
 	remedy string
 }{
-	{regexp.MustCompile(`cron: +[*@]`), "begins cron with * or @: put the value in quotes"},
+	{regexp.MustCompile(`cron: +[*@]`), "starts the cron value with * or @: put the value in quotes"},
 	{regexp.MustCompile(`(?m)^ *\t`), "is indented with a tab: write spaces"},
-	{regexp.MustCompile(`\x{a0}`), "has a no-break space: write a plain space"},
+	{regexp.MustCompile(`\x{a0}`), "has a non-breaking space: write a plain space"},
 	{regexp.MustCompile("(?m)^```"), "is a Markdown fence: remove it"},
 	{regexp.MustCompile(`(?m)^ *//`), "is a comment with //: remove it"},
 }
@@ -24,7 +24,7 @@ var slips = []struct {
 // Decode parses one document of YAML or JSON.
 func Decode(document []byte) (any, error) {
 	if bytes.Contains(document, []byte("\r---")) {
-		return nil, errors.New("its lines end with CR alone, which hides the documents after it: save the file with LF or CRLF")
+		return nil, errors.New("the lines end with CR only, which hides the following documents: save the file with LF or CRLF")
 	}
 	var content any
 	err := yaml.UnmarshalStrict(document, &content)

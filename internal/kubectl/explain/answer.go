@@ -1,0 +1,116 @@
+package explain
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// Answer is the first three lines of the text. State follows the name of the workload. In ToDo, WORKLOAD stands for its name and -n.
+type Answer struct{ State, Why, ToDo string }
+
+// remedies holds the advice for the reasons that need more than the general advice of their state.
+var remedies = map[string]string{
+	v1alpha1.ReasonPolicySuspended:           "set spec.suspend: false in the policy when restarts may continue",
+	v1alpha1.ReasonOutsideSchedule:           "wait, or bypass the windows with: kubectl kick restart WORKLOAD --override",
+	v1alpha1.ReasonPaused:                    "run: kubectl rollout resume WORKLOAD",
+	v1alpha1.ReasonAwaitingManualReplacement: "delete the old Pods, because KICK never deletes a Pod",
+	v1alpha1.ReasonReleaseInProgress:         "promote the release, or restart all Pods with: kubectl kick restart WORKLOAD",
+	v1alpha1.ReasonOwnerSuspended:            "resume the Argo CD or Flux object that deploys the workload",
+	v1alpha1.ReasonOutOfSync:                 "sync or fix the Argo CD or Flux object that deploys the workload",
+	v1alpha1.ReasonDisruptionBudget:          "wait, and fix the missing Pods of the PodDisruptionBudget if they do not come back",
+	v1alpha1.ReasonAwaitingCopy:              "wait for the canary's copy of the Secret or ConfigMap to change, or update that copy",
+	v1alpha1.ReasonCanaryFailed:              "fix the change or the canary, or continue anyway with: kubectl kick proceed WORKLOAD",
+	v1alpha1.ReasonPodsCrashing:              "read the logs of the new Pods; if the change is the cause, fix the Secret or ConfigMap",
+}
+
+// answerOf names the state of a workload. Only a workload for which KICK has nothing left to do can be up to date.
+func answerOf(in Input, r Report) Answer {
+	d, cause := r.Decision, r.cause()
+	why := strings.TrimPrefix(cause+"; "+d.Message, "; ")
+	if i := slices.IndexFunc(r.Gate, func(link Link) bool { return link.Reason == d.Reason }); i >= 0 {
+		why = r.Gate[i].until(why)
+	}
+	open := func(state, toDo string) Answer {
+		return Answer{state + " (" + d.Reason + ")", why, cmp.Or(remedies[d.Reason], toDo)}
+	}
+	const wait, ask = "wait; to follow the progress, run: kubectl kick wait WORKLOAD", "ask for the missing permissions listed below"
+	switch {
+	case d.Action == ActionUnknown && r.Verdict.Outcome == Stale:
+		return Answer{"is stale", why, "to see KICK's next step, " + ask}
+	case d.Action == ActionUnknown && r.Verdict.Outcome == Undecided:
+		return Answer{"cannot be verified", r.Verdict.Text, ask}
+	case d.Action == ActionUnknown:
+		return Answer{"cannot be verified", why, ask}
+	case len(r.Policies) == 0 && d.Action == ActionNothing:
+		return Answer{"is not managed by KICK", notSelected, "to have KICK restart the workload, select it in a KickPolicy"}
+	case d.Phase == string(v1alpha1.PhaseFailed):
+		return open("failed to restart", "fix the cause; KICK tries again only after a new change, or after: kubectl kick restart WORKLOAD")
+	case d.Reason == v1alpha1.ReasonTemplateOnly:
+		return open("is not restarted by KICK", "run kubectl kick explain for the workload that runs this Pod template")
+	case d.Action == ActionNothing:
+		return answerAtRest(in, r)
+	case d.Action == ActionRestart:
+		return Answer{"is about to restart", cmp.Or(cause, d.Message), wait}
+	case d.Reason == "", d.Reason == v1alpha1.ReasonProgressing:
+		return Answer{"is not verified yet", d.Message, "try again in a moment; if nothing changes, run: kubectl kick doctor"}
+	case meta.IsStatusConditionTrue(stored.Conditions(v1alpha1.Phase(d.Phase), d.Reason), v1alpha1.ConditionStalled):
+		return open("is stalled", "fix the cause; see https://github.com/kick-dev/kick/blob/main/docs/reasons.md for "+d.Reason)
+	case d.Reason == v1alpha1.ReasonDryRun:
+		return open("is stale, and KICK only reports it", "set spec.dryRun: false in the policy if you want the restart")
+	case d.Action == ActionFollow:
+		return open("is restarting", wait)
+	default:
+		return open("is waiting", wait)
+	}
+}
+
+// answerAtRest is the answer when KICK plans no restart. It qualifies "up to date" with whatever was not checked.
+func answerAtRest(in Input, r Report) Answer {
+	const scan = "to check each Pod, run: kubectl kick scan -o wide -n "
+	unseen := slices.ContainsFunc(r.Sources, func(s Source) bool { return s.Standing == Unseen })
+	leftOut := slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.Standard && standings[s.Standing] == "no" })
+	switch why := r.Verdict.Text; {
+	case r.Verdict.Outcome == Stale:
+		return Answer{"is stale, and KICK plans no restart now", why, scan + r.Namespace}
+	case len(r.Evidence)+len(in.Facts.References) == 0 && !leftOut:
+		return Answer{"needs no restart", "its Pod template uses no Secret and no ConfigMap", "nothing"}
+	case r.Verdict.Outcome != Fresh:
+		return Answer{"cannot be verified", why, scan + r.Namespace}
+	case len(in.Facts.Missing) > 0:
+		return Answer{"cannot be verified", "new Pods cannot start without " + words.Some(in.Facts.Missing), "restore what is missing"}
+	case unseen:
+		return Answer{"cannot be verified", `the sources with "?" below could not be checked`, "read their notes in the table of sources"}
+	case r.assumed:
+		return Answer{"is assumed to be up to date", why, "nothing; to be sure, run: kubectl kick restart WORKLOAD"}
+	case leftOut, len(r.Warnings) > 0:
+		return Answer{"is up to date for the sources that KICK follows", why, "nothing, unless KICK should follow more sources (see below)"}
+	case len(r.Unseen) > 0:
+		return Answer{"is up to date as far as you can see", why, "nothing"}
+	default:
+		return Answer{"is up to date", why, "nothing"}
+	}
+}
+
+// cause names the changes that some Pod lacks, empty for none.
+func (r Report) cause() string {
+	var causes, sources []string
+	for _, evidence := range r.Evidence {
+		if user, manual := strings.CutPrefix(evidence.Source, "Manual/"); manual && evidence.Proof == freshness.Unproven {
+			causes = append(causes, user+" requested a manual restart")
+		} else if evidence.Proof == freshness.Unproven {
+			sources = append(sources, evidence.Source)
+		}
+	}
+	if len(sources) > 0 {
+		causes = append(causes, "some Pods are older than the last change of "+words.Some(sources))
+	}
+	return strings.Join(causes, ", and ")
+}
