@@ -14,18 +14,18 @@ type station struct {
 var stations = []station{
 	{"change", "A change", []string{"The content of a", "Secret or ConfigMap", "changes."}, []string{"Only labels changed:", "no restart"}},
 	{
-		"change", "Stale Pods", []string{"KICK finds the", "workloads whose Pods", "predate the change."},
-		[]string{"All Pods are fresh:", "no restart"},
+		"change", "Stale Pods", []string{"KICK finds the", "workloads whose Pods", "have the old value."},
+		[]string{"Pods are up to date:", "no restart"},
 	},
 	{
-		"wait", "The gate", []string{"Windows and freezes", "Argo CD, Flux, Helm", "Budgets and canaries"},
-		[]string{"Closed: the restart", "waits, and says why"},
+		"wait", "Safety checks", []string{"Windows and freezes", "Argo CD, Flux, Helm", "PDBs and canaries"},
+		[]string{"Blocked: KICK waits", "and reports why"},
 	},
 	{
-		"roll", "One restart", []string{"The workload's own", "controller replaces", "the Pods."},
-		[]string{"Stuck: the restart", "fails, and says why"},
+		"roll", "One restart", []string{"KICK sets restartedAt,", "and the controller", "replaces the Pods."},
+		[]string{"Stuck: the restart fails,", "and KICK reports why"},
 	},
-	{"good", "Done", []string{"The old Pods are gone,", "and the new ones", "carry the change."}, nil},
+	{"good", "Done", []string{"The old Pods are gone,", "and the new Pods", "have the new value."}, nil},
 }
 
 // Measures of the drawing. It fits the column of a README without shrinking much.

@@ -13,6 +13,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/schedule"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // Calendar of one policy, over some days.
@@ -95,29 +96,29 @@ func outlook(s schedule.Schedule, now time.Time) string {
 	when := func(at time.Time) string {
 		return fmt.Sprintf("on %s, in %s", at.In(now.Location()).Format("Monday, 2006-01-02 at 15:04"), duration.HumanDuration(at.Sub(now)))
 	}
-	state, from := "It is closed now.", now
+	state, from := "The schedule is closed now, so restarts wait.", now
 	switch freeze := s.Freeze(now); {
 	case s.Invalid() || len(s.Windows()) == 0:
 		return "" // A note says why.
 	case s.Open(now):
 		closing, closes := s.NextClosing(now, now.Add(schedule.Horizon))
 		if !closes && closing.Before(now.Add(schedule.Horizon)) { // The search ran out of effort.
-			return "It is open now, and does not close before " + closing.In(now.Location()).Format(time.DateOnly) + "."
+			return "The schedule is open now, and does not close before " + closing.In(now.Location()).Format(time.DateOnly) + "."
 		}
 		if !closes {
-			return "It is open now, and does not close within 366 days."
+			return "The schedule is open now, and does not close within 366 days."
 		}
-		state, from = "It is open now, and closes "+when(closing)+".", closing
+		state, from = "The schedule is open now, and closes "+when(closing)+".", closing
 	case freeze != "":
-		state = "It is " + freeze + "."
+		state = "Restarts are " + freeze + "."
 	case s.Denied().Open(now):
-		state = "It is frozen now."
+		state = "Restarts are frozen now by a Deny window."
 	}
 	switch opening := s.NextOpening(from); {
 	case opening.Found:
-		return state + " It opens next " + when(opening.At) + "."
+		return state + " The next window opens " + when(opening.At) + "."
 	case opening.Never:
-		return state + " No opening follows within 366 days."
+		return state + " No window opens in the next 366 days."
 	default: // The search ran out of effort.
 		return state
 	}
@@ -149,20 +150,20 @@ func notes(of v1alpha1.Policy, parsed policy.Policy, c Calendar) []string {
 	var notes []string
 	switch {
 	case parsed.Schedule.Invalid():
-		notes = append(notes, "the schedule cannot be read, so it is never open; the policy's status says why")
+		notes = append(notes, "the schedule is invalid, so it never opens and restarts wait; the policy's status shows the error")
 	case len(of.Terms().Schedule.Windows) == 0:
-		notes = append(notes, "it has no windows, so it is always open")
+		notes = append(notes, "the policy has no windows, so restarts may run at any time")
 	case len(c.Openings) == 0 && c.All:
-		notes = append(notes, fmt.Sprintf("it is not open within these %d days", len(c.Days)))
+		notes = append(notes, "no window opens in the "+words.Count(len(c.Days), "day", "days")+" shown")
 	}
 	if of.Terms().Suspend {
-		notes = append(notes, "it is suspended: whatever the schedule says, restarts wait")
+		notes = append(notes, "the policy is suspended, so restarts wait even while a window is open")
 	}
 	if of.Terms().DryRun {
-		notes = append(notes, "it is a dry run: nothing is restarted")
+		notes = append(notes, "the policy is in dry-run mode, so it restarts nothing")
 	}
 	if !c.All {
-		notes = append(notes, "it opens and closes too often to show all of it")
+		notes = append(notes, "the schedule opens and closes too often to show every window")
 	}
 	return append(notes, parsed.Schedule.Over(c.Now)...)
 }

@@ -22,12 +22,12 @@ func (c Calendar) title() string {
 	if c.Namespace == "" {
 		return c.Kind + " " + c.Policy
 	}
-	return fmt.Sprintf("KickPolicy %s of namespace %s", c.Policy, c.Namespace)
+	return fmt.Sprintf("KickPolicy %s in namespace %s", c.Policy, c.Namespace)
 }
 
 func (c Calendar) intro() string {
 	var intro strings.Builder
-	fmt.Fprintf(&intro, "When restarts may run, in the time of %s.", c.Zone)
+	fmt.Fprintf(&intro, "When restarts may run, in time zone %s.", c.Zone)
 	for _, note := range c.Notes {
 		intro.WriteString(" Note: " + note + ".")
 	}
@@ -40,7 +40,7 @@ func (c Calendar) intro() string {
 // WriteText writes the calendar for a terminal: a line for each day, a cell for each half hour.
 func (c Calendar) WriteText(out io.Writer) error {
 	w := text.NewWriter(out)
-	w.Line("%s, in the time of %s", c.title(), c.Zone)
+	w.Line("%s: when restarts may run (time zone %s)", c.title(), c.Zone)
 	for _, window := range c.Windows {
 		w.Line("  %s", window)
 	}
@@ -58,9 +58,9 @@ func (c Calendar) WriteText(out io.Writer) error {
 	if c.frozen() {
 		frozen = ", x " + frozenLegend
 	}
-	w.Line("\n█ open, ▒ open in part, · closed%s; a cell is half an hour. Now it is %s.", frozen, c.Now.Format(time.RFC3339))
+	w.Line("\n█ open, ▒ partly open, · closed%s; each cell is 30 minutes. The current time is %s.", frozen, c.Now.Format(time.RFC3339))
 	if len(c.Openings) > 0 && len(c.Windows) > 0 {
-		w.Line("\nOpenings")
+		w.Line("\nOpen windows")
 		w.Table(func(row func(cells ...string)) {
 			for _, span := range c.Openings {
 				from, to := span.From.In(c.Zone), span.To.In(c.Zone)
@@ -107,7 +107,7 @@ func (d Day) remark() string {
 	case d.Frozen[0].To-d.Frozen[0].From == minutesPerDay:
 		return "frozen"
 	default:
-		return "frozen in part"
+		return "partly frozen"
 	}
 }
 
@@ -167,7 +167,7 @@ func (c Calendar) drawLegend(d *picture.Drawing, y float64) {
 	d.Text(left+116, y, "muted", "closed")
 	d.Line(left+180, y-12, left+180, y+4, "now")
 	d.Text(left+190, y, "muted", "now")
-	d.Text(left+24*hour, y, "muted end", "times of "+c.Zone.String())
+	d.Text(left+24*hour, y, "muted end", "time zone "+c.Zone.String())
 	if c.frozen() {
 		d.Bar(picture.Box{X: left + 240, Y: y - 7, Width: 24, Height: 6}, "deny", "")
 		d.Text(left+272, y, "muted", frozenLegend)

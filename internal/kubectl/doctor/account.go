@@ -31,7 +31,7 @@ func checkAccount(ctx context.Context, e *examination) {
 		})},
 	}
 	if e.manager.Argument(selfSignedFlag) != "" { // Otherwise RBAC does not let the account write the registration.
-		dryRuns = append(dryRuns, dryRun{"rewrite its webhooks", removeWebhooks(ctx, account, manager.Name)})
+		dryRuns = append(dryRuns, dryRun{"rewrite KICK's webhook configuration", removeWebhooks(ctx, account, manager.Name)})
 	}
 	var refused, allowed []string
 	for _, run := range dryRuns {
@@ -41,18 +41,18 @@ func checkAccount(ctx context.Context, e *examination) {
 		case strings.Contains(run.answer.Error(), "denied request: KICK's service account may only"):
 			refused = append(refused, run.action)
 		default:
-			e.found(Unseen, "", "whether KICK's service account can %s: the dry run failed for another reason: %v", run.action, run.answer)
+			e.found(Unseen, "", "cannot check whether KICK's service account can %s: the dry run failed: %v", run.action, run.answer)
 		}
 	}
 	if len(refused) > 0 {
-		e.ok("KICK's service account cannot %s (refused in a dry run)", strings.Join(refused, ", or "))
+		e.ok("as intended, KICK's service account cannot %s (tested with a dry run)", strings.Join(refused, ", or "))
 	}
 	if len(allowed) > 0 {
-		cause := "its ValidatingAdmissionPolicy is missing or only warns"
+		cause := "the ValidatingAdmissionPolicy that restricts the account is missing or only warns"
 		if e.manager.Watched() != nil {
-			cause += "; with watchNamespaces the chart leaves it out by default"
+			cause += "; with watchNamespaces, the chart does not install that policy by default"
 		}
-		e.found(Warning, "as a cluster administrator, upgrade with the chart value admissionPolicy=Deny",
+		e.found(Warning, "as a cluster administrator, run helm upgrade with the chart value admissionPolicy=Deny",
 			"KICK's service account can %s: %s", strings.Join(allowed, ", and "), cause)
 	}
 }
@@ -61,7 +61,7 @@ func checkAccount(ctx context.Context, e *examination) {
 func (e *examination) asAccount(ctx context.Context) client.Client {
 	const subject = "whether an admission policy restricts KICK's service account"
 	if e.manager == nil {
-		e.found(Unseen, "", "%s: the check needs KICK's Deployment", subject)
+		e.found(Unseen, "", "cannot check %s: the check needs KICK's Deployment", subject)
 		return nil
 	}
 	// The new client replaces the user of --as, so that user's permission has to be checked first.
@@ -74,7 +74,7 @@ func (e *examination) asAccount(ctx context.Context) client.Client {
 		return nil
 	}
 	if !review.Status.Allowed {
-		e.found(Unseen, "run kubectl kick doctor as an administrator", "%s: you may not impersonate %s", subject, e.account())
+		e.found(Unseen, "run kubectl kick doctor as an administrator", "cannot check %s: you may not impersonate %s", subject, e.account())
 		return nil
 	}
 	account, err := e.Impersonate(e.account())

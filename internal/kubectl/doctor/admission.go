@@ -19,15 +19,15 @@ import (
 
 // webhookNames maps each webhook to the consequence of its absence.
 var webhookNames = map[string]string{
-	"kickpolicy.kick.dev":  "the API server stores invalid policies",
-	"kickrequest.kick.dev": "the author and the override of a request are not checked",
-	"guard.kick.dev":       "restarts by others are not refused",
-	"rollback.kick.dev":    "other users can write an earlier restart date",
-	"redirect.kick.dev":    "restarts by others pass under the guard Redirect",
-	"sources.kick.dev":     "kubectl kick wait needs the permission to read Secrets and the ledger",
+	"kickpolicy.kick.dev":  "the API server accepts invalid policies",
+	"kickrequest.kick.dev": "nothing checks who requests a restart, or who may use --override",
+	"guard.kick.dev":       "kubectl rollout restart can bypass your policies",
+	"rollback.kick.dev":    "users can bypass your policies by setting restartedAt to an earlier time",
+	"redirect.kick.dev":    "kubectl rollout restart bypasses policies that have guard: Redirect",
+	"sources.kick.dev":     "users of kubectl kick wait need permission to read Secrets and KickLedgers",
 }
 
-const webhookRemedy = "helm upgrade --install kick charts/kick, with the values of the installation, brings the registration back"
+const webhookRemedy = "run helm upgrade with your current chart and values to restore the webhook configurations"
 
 // registrations returns the webhooks of KICK that the API server knows, by name. Of a mutating webhook it keeps the fields that the
 // checks read.
@@ -59,18 +59,19 @@ func registrations(ctx context.Context, e *examination) (map[string]*admissionre
 
 func checkWebhooks(ctx context.Context, e *examination) {
 	if e.manager.WithoutWebhooks() {
-		e.found(Warning, "set webhook.enabled: true in the values of the chart, if that was not meant",
-			"they are switched off: nothing is checked when policies and requests are written, and nothing is guarded")
+		e.found(Warning, "if this is not intended, set the chart value webhook.enabled: true",
+			"the webhooks are disabled: KICK does not validate policies and KickRequests, and kubectl rollout restart bypasses your "+
+				"policies")
 		return
 	}
-	if registered, err := registrations(ctx, e); !e.failed(err, "the registration of the webhooks") {
+	if registered, err := registrations(ctx, e); !e.failed(err, "the webhook configurations") {
 		for _, name := range slices.Sorted(maps.Keys(webhookNames)) {
 			if registered[name] == nil {
-				e.found(Problem, webhookRemedy, "%s is not registered with the API server, so %s", name, webhookNames[name])
+				e.found(Problem, webhookRemedy, "the webhook %s is not registered with the API server, so %s", name, webhookNames[name])
 			}
 		}
 		if len(registered) == len(webhookNames) {
-			e.ok("all %d are registered", len(webhookNames))
+			e.ok("all %d webhooks are registered with the API server", len(webhookNames))
 		}
 	}
 	checkAnswers(ctx, e)
@@ -87,21 +88,22 @@ func checkAnswers(ctx context.Context, e *examination) {
 	err := e.Client.Create(ctx, probe, client.DryRunAll)
 	switch {
 	case err == nil:
-		e.found(Problem, webhookRemedy, "the API server took an invalid policy, in a dry run: it asks no webhook")
+		e.found(Problem, webhookRemedy,
+			"the API server does not call KICK's policy webhook: it accepted an invalid KickPolicy in a dry run")
 	case strings.Contains(err.Error(), `"kickpolicy.kick.dev" denied the request`):
-		e.ok("the API server asks them and gets answers (it refused an invalid policy, in a dry run)")
+		e.ok("the API server reaches the webhooks (an invalid KickPolicy was rejected in a dry run)")
 	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
-		e.found(Problem, crdRemedy, "there are no policies to ask about: %v", err)
+		e.found(Problem, crdRemedy, "cannot test the webhooks, because the KickPolicy CRD or KICK's namespace is missing: %v", err)
 	case apierrors.IsForbidden(err):
-		e.found(Unseen, "run the doctor as somebody who may create policies in namespace "+e.Namespace,
-			"whether they answer: you may not create policies, not even in a dry run")
+		e.found(Unseen, "run kubectl kick doctor as a user who may create KickPolicies in namespace "+e.Namespace,
+			"cannot check whether the webhooks respond: the test is a dry run that needs permission to create KickPolicies")
 	case timedOut.MatchString(err.Error()):
 		port := cmp.Or(e.manager.Argument("webhook-port"), "9443")
 		e.found(Problem, "let the control plane reach TCP port "+port+" of KICK's Pods, by a firewall rule or on GKE with the chart value "+
 			"webhook.port: 10250; if it cannot reach Pod addresses, as on EKS with an overlay network, set hostNetwork: true",
 			"the API server cannot reach port %s of KICK's Pods: %v", port, err)
 	default:
-		e.found(Problem, "see whether the replicas are ready, whether the API server reaches them, and whether it trusts the certificate",
-			"the API server does not get an answer: %v", err)
+		e.found(Problem, "check that KICK's Pods are ready, that the API server can reach them, and that it trusts the webhook certificate",
+			"the API server cannot call KICK's webhooks: %v", err)
 	}
 }

@@ -31,7 +31,7 @@ func checkCertificate(ctx context.Context, e *examination) {
 		return
 	}
 	registered, err := registrations(ctx, e)
-	if !e.failed(err, "the CA that the API server trusts") {
+	if !e.failed(err, "the CA of the webhook certificate") {
 		checkTrust(e, registered)
 	}
 	if e.manager.Argument(selfSignedFlag) != "" {
@@ -39,9 +39,9 @@ func checkCertificate(ctx context.Context, e *examination) {
 		return
 	}
 	if checkCertManager(ctx, e) && holds(registered[registration.Guard], certManager) {
-		e.found(Warning, "set webhook.guard.failurePolicy: Ignore in the values of the chart, "+
+		e.found(Warning, "set the chart value webhook.guard.failurePolicy: Ignore, "+
 			"or add the namespace to webhook.guard.excludedNamespaces",
-			"while no replica answers, the guard refuses restarts by hand in namespace %s as well, which KICK may need to come back",
+			"while KICK is down, its webhook rejects kubectl rollout restart in namespace %s, but KICK may need cert-manager to recover",
 			certManager)
 	}
 }
@@ -58,7 +58,7 @@ func holds(webhook *admissionregistrationv1.ValidatingWebhook, namespace string)
 	return err == nil && selector.Matches(labels.Set{corev1.LabelMetadataName: namespace})
 }
 
-// checkTrust looks at the CA that the API server trusts.
+// checkTrust checks the CA that the API server trusts.
 func checkTrust(e *examination, registered map[string]*admissionregistrationv1.ValidatingWebhook) {
 	var end time.Time
 	for _, name := range slices.Sorted(maps.Keys(registered)) {
@@ -66,8 +66,8 @@ func checkTrust(e *examination, registered map[string]*admissionregistrationv1.V
 		roots := selfsigned.Parse(webhook.ClientConfig.CABundle)
 		if len(roots) == 0 {
 			e.found(Problem,
-				issuerRemedy(e, "with cert-manager, see whether its cainjector runs; with a Secret of your own, set webhook.caBundle"),
-				"the registration of %s holds no CA, so the API server trusts no answer", webhook.Name)
+				issuerRemedy(e, "with cert-manager, check that its cainjector is running; with your own Secret, set webhook.caBundle"),
+				"the webhook %s has no CA in its caBundle, so the API server does not trust it", webhook.Name)
 			return
 		}
 		last := slices.MaxFunc(roots, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
@@ -76,7 +76,7 @@ func checkTrust(e *examination, registered map[string]*admissionregistrationv1.V
 		}
 	}
 	if !end.IsZero() {
-		checkExpiry(e, "the CA that the API server trusts", end)
+		checkExpiry(e, "the CA of the webhook certificate", end)
 	}
 }
 
@@ -86,10 +86,10 @@ func checkExpiry(e *examination, what string, end time.Time) {
 	switch {
 	case left <= 0:
 		e.found(Problem, issuerRemedy(e,
-			"renew it: with cert-manager see why the Certificate is not renewed, with one of your own put a new one in place"),
+			"with cert-manager, check why the Certificate was not renewed; if you provide the certificate yourself, replace it"),
 			"%s expired on %s", what, shown)
 	case left < soon:
-		e.found(Warning, issuerRemedy(e, "see why it has not been renewed"), "%s is valid until %s only", what, shown)
+		e.found(Warning, issuerRemedy(e, "check why the certificate has not been renewed"), "%s expires soon, on %s", what, shown)
 	default:
 		e.ok("%s is valid until %s", what, shown)
 	}
@@ -107,12 +107,12 @@ func checkRenewal(ctx context.Context, e *examination) {
 		case e.failed(err, "whether KICK may renew its certificate"):
 			return
 		case !allowed:
-			e.found(Problem, "install KICK again with the same settings, which brings the roles back",
-				"KICK cannot renew its certificate: it may not %s %s", p, p.Name)
+			e.found(Problem, "run helm upgrade with your current chart and values to restore KICK's RBAC roles",
+				"KICK cannot renew its webhook certificate: it lacks the permission to %s %s", p, p.Name)
 			return
 		}
 	}
-	e.ok("KICK makes and renews its certificate itself, in the Secret %s/%s", e.Namespace, secret)
+	e.ok("KICK issues and renews its own webhook certificate, in the Secret %s/%s", e.Namespace, secret)
 }
 
 // selfSignedFlag is set on a manager that makes its own certificate.
@@ -123,7 +123,7 @@ func issuerRemedy(e *examination, outside string) string {
 	if e.manager.Argument(selfSignedFlag) == "" {
 		return outside
 	}
-	return fmt.Sprintf("KICK keeps its certificate itself; its log says why it cannot: kubectl -n %s logs -l %s", e.Namespace, e.pods())
+	return fmt.Sprintf("KICK manages its own certificate, so check its log for the cause: kubectl -n %s logs -l %s", e.Namespace, e.pods())
 }
 
 // checkCertManager checks cert-manager's Certificates and reports whether there are any.
@@ -132,16 +132,16 @@ func checkCertManager(ctx context.Context, e *examination) bool {
 	err := e.Client.List(ctx, &list, client.InNamespace(e.Namespace))
 	switch {
 	case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
-		e.ok("cert-manager is not installed, so the certificate is one of your own; check its expiry in its Secret")
+		e.ok("cert-manager is not installed, so you provide the webhook certificate; check its expiry date in your Secret")
 		return false
-	case e.failed(err, "the Certificates of cert-manager"):
+	case e.failed(err, "cert-manager's Certificates"):
 		return false
 	}
 	for i := range list.Items {
 		certificate := &list.Items[i]
 		name := "the Certificate " + certificate.Name
 		if ready, message := readiness(certificate); !ready {
-			e.found(Problem, fmt.Sprintf("look at kubectl -n %s describe certificate %s", e.Namespace, certificate.Name),
+			e.found(Problem, fmt.Sprintf("run kubectl -n %s describe certificate %s", e.Namespace, certificate.Name),
 				"%s is not ready: %s", name, message)
 		} else if end := certificate.Status.NotAfter; end != nil {
 			checkExpiry(e, name, end.Time)
@@ -156,5 +156,5 @@ func readiness(certificate *certmanagerv1.Certificate) (ready bool, message stri
 			return condition.Status == certmanagermeta.ConditionTrue, condition.Message
 		}
 	}
-	return false, "it has no condition Ready"
+	return false, "it has no Ready condition"
 }

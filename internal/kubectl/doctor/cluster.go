@@ -24,6 +24,7 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 	"github.com/kick-dev/kick/internal/kubectl/shape"
 )
@@ -34,28 +35,28 @@ var oldestServer = version.MustParseGeneric("1.30.0")
 func checkServer(_ context.Context, e *examination) {
 	info, err := e.Discovery.ServerVersion()
 	if err != nil {
-		e.found(Problem, "check --context, --kubeconfig and the network", "it does not answer: %v", err)
+		e.found(Problem, "check --context, --kubeconfig and the network", "cannot reach the API server: %v", err)
 		return
 	}
 	serves, err := version.ParseGeneric(info.GitVersion)
 	if err == nil && serves.LessThan(oldestServer) {
-		e.found(Problem, "upgrade the cluster", "Kubernetes %s is older than 1.30, which KICK needs", info.GitVersion)
+		e.found(Problem, "upgrade the cluster", "Kubernetes %s is too old: KICK needs 1.30 or newer", info.GitVersion)
 		return
 	}
 	e.ok("Kubernetes %s", info.GitVersion)
 }
 
-const crdRemedy = "install the CRDs: helm upgrade --install kick charts/kick, with the namespace and version of the installation"
+const crdRemedy = "install the CRDs: run helm upgrade --install with your current chart, namespace and values"
 
 func checkCRDs(ctx context.Context, e *examination) {
 	for _, wanted := range shape.CRDs() {
 		switch served, err := e.serves(v1alpha1.GroupVersion.WithResource(wanted.Spec.Names.Plural)); {
-		case e.failed(err, "the kinds that the API server serves"):
+		case e.failed(err, "which CRDs are installed"):
 			return
 		case served:
 			checkCRD(ctx, e, &wanted)
 		default:
-			e.found(Problem, crdRemedy, "the API server does not serve %s", wanted.Name)
+			e.found(Problem, crdRemedy, "the CRD %s is not installed", wanted.Name)
 		}
 	}
 }
@@ -73,25 +74,25 @@ func checkCRD(ctx context.Context, e *examination, wanted *apiextensionsv1.Custo
 	}
 	switch plural := wanted.Spec.Names.Plural; {
 	case apierrors.IsForbidden(err):
-		e.ok("%s are served; you may not read their schema", plural)
+		e.ok("the CRD %s is installed; you do not have permission to check its schema", plural)
 	case e.failed(err, "the CRD "+wanted.Name):
 	case slices.ContainsFunc(installed.Spec.Versions, same):
-		e.ok("%s are served, with the schema of this plugin", plural)
+		e.ok("the CRD %s is installed and matches this plugin", plural)
 	default:
-		e.found(Warning, "run the plugin of the version that is installed, or upgrade: helm upgrade brings the CRDs along",
-			"%s have another schema than this plugin (%s) knows", plural, e.Version)
+		e.found(Warning, "use the plugin version that matches the installed KICK, or upgrade KICK: helm upgrade also updates the CRDs",
+			"the CRD %s has a different schema than this plugin (%s) expects", plural, e.Version)
 	}
 }
 
 func checkManager(ctx context.Context, e *examination) {
 	manager, err := installation.Find(ctx, e.Client, e.Namespace)
-	if e.failed(err, "the Deployment of KICK in namespace "+e.Namespace) {
+	if e.failed(err, "KICK's Deployment in namespace "+e.Namespace) {
 		return
 	}
 	if manager == nil {
-		e.found(Problem, "install KICK: `make install` in a checkout, or `helm install kick` with the chart of a release; "+
-			"if it is installed elsewhere, say so with --kick-namespace",
-			"there is no KICK in namespace %s%s", e.Namespace, elsewhere(ctx, e))
+		e.found(Problem, "install KICK: run helm install kick with the chart of a release, or make install from source; "+
+			"if KICK is in another namespace, add --kick-namespace",
+			"KICK is not installed in namespace %s%s", e.Namespace, elsewhere(ctx, e))
 		return
 	}
 	e.manager = manager
@@ -105,11 +106,11 @@ func checkManager(ctx context.Context, e *examination) {
 		if ready > 0 {
 			status = Warning
 		}
-		e.found(status, fmt.Sprintf("look at kubectl -n %s describe pods -l %s, and at their logs", e.Namespace, e.pods()),
-			"%d of %d replicas are ready (%s)", ready, want, image)
+		e.found(status, fmt.Sprintf("run kubectl -n %s describe pods -l %s, and check the Pods' logs", e.Namespace, e.pods()),
+			"%d/%d replicas ready (%s)", ready, want, image)
 		return
 	}
-	e.ok("%d of %d replicas are ready (%s); the plugin is %s", want, want, image, e.Version)
+	e.ok("%d/%d replicas ready (%s); plugin version %s", want, want, image, e.Version)
 }
 
 // elsewhere says where else KICK is installed, if that can be seen.
@@ -118,7 +119,7 @@ func elsewhere(ctx context.Context, e *examination) string {
 	if err != nil || manager == nil {
 		return ""
 	}
-	return ", but one in namespace " + manager.Deployment.Namespace
+	return ", but it is installed in namespace " + manager.Deployment.Namespace
 }
 
 // leaseDuration is controller-runtime's default, which the manager uses.
@@ -126,43 +127,47 @@ const leaseDuration = 15 * time.Second
 
 func checkLeader(ctx context.Context, e *examination) {
 	if e.manager.Argument("leader-elect") == "false" {
-		e.ok("there is no election: a single replica does all the work")
+		e.ok("leader election is disabled: a single replica does all the work")
 		return
 	}
 	lease := &coordinationv1.Lease{}
 	err := e.Client.Get(ctx, types.NamespacedName{Namespace: e.Namespace, Name: "kick"}, lease)
-	remedy := fmt.Sprintf("look at the logs of KICK: kubectl -n %s logs -l %s", e.Namespace, e.pods())
+	remedy := fmt.Sprintf("check KICK's logs: kubectl -n %s logs -l %s", e.Namespace, e.pods())
 	holder, _, _ := strings.Cut(ptr.Deref(lease.Spec.HolderIdentity, ""), "_")
 	renewed := ptr.Deref(lease.Spec.RenewTime, metav1.MicroTime{})
 	switch age := e.Now().Sub(renewed.Time); {
 	case apierrors.IsNotFound(err):
-		e.found(Problem, remedy, "no replica has ever led: there is no Lease %s/kick", e.Namespace)
-	case e.failed(err, "the Lease kick"):
+		e.found(Problem, remedy, "no leader has been elected: the Lease %s/kick does not exist", e.Namespace)
+	case e.failed(err, "the leader election Lease"):
 	case holder == "" && age <= leaseDuration: // The other replicas may not have noticed yet that the Lease is free.
-		e.found(Warning, "run kubectl kick doctor again in a few seconds", "the leader has just stepped down, as it does in an upgrade")
+		e.found(Warning, "run kubectl kick doctor again in a few seconds",
+			"the leader has just stepped down, which is normal during an upgrade")
 	case holder == "" || renewed.IsZero():
-		e.found(Problem, remedy, "no replica leads, so nothing is restarted")
+		e.found(Problem, remedy, "there is no leader, so KICK restarts nothing")
 	case age > leaseDuration:
-		e.found(Problem, remedy, "no replica leads, so nothing is restarted: %s did until %s ago", holder, age.Round(time.Second))
+		e.found(Problem, remedy, "there is no leader, so KICK restarts nothing: %s last renewed the Lease %s ago", holder,
+			age.Round(time.Second))
 	default:
-		e.ok("%s leads", holder)
+		e.ok("%s is the leader", holder)
 	}
 }
 
 func checkLedger(ctx context.Context, e *examination) {
 	snapshot, err := ledger.Read(ctx, e.Client, e.Namespace, "")
-	if !e.failed(err, "the ledger") {
-		e.ok("sources on record: %d, in ledgers: %d; changes being delivered: %d", snapshot.Size(), snapshot.Ledgers(), snapshot.Pending())
+	if !e.failed(err, "the KickLedgers, where KICK records changes") {
+		e.ok("KICK tracks %s in %s; changes that still need a KickRequest: %d",
+			words.Count(snapshot.Size(), "Secret or ConfigMap", "Secrets and ConfigMaps"),
+			words.Count(snapshot.Ledgers(), "KickLedger", "KickLedgers"), snapshot.Pending())
 	}
 	key := source.Key{Namespace: e.Namespace, Source: deps.Source{Kind: v1alpha1.Secret, Name: ledger.KeySecret}}
 	metadata, err := (&source.Reader{Cache: e.Client}).Metadata(ctx, key)
 	switch {
-	case e.failed(err, "the key of the fingerprints"):
+	case e.failed(err, "the Secret with the key that KICK hashes content with"):
 	case metadata == nil && e.manager != nil:
-		e.found(Warning, "nothing, as long as KICK runs: it stores the key again; if it does not, see the logs",
-			"the Secret %s/%s is not there", e.Namespace, ledger.KeySecret)
+		e.found(Warning, "a running KICK recreates the Secret; if it stays missing, check KICK's logs",
+			"the Secret %s/%s is missing; it holds the key that KICK hashes content with", e.Namespace, ledger.KeySecret)
 	case metadata != nil:
-		e.ok("the key of the fingerprints is in the Secret %s/%s", e.Namespace, ledger.KeySecret)
+		e.ok("the key that KICK hashes content with is in the Secret %s/%s", e.Namespace, ledger.KeySecret)
 	}
 }
 
@@ -187,7 +192,7 @@ func checkGitOps(ctx context.Context, e *examination) {
 		}
 	}
 	if len(asked) == 0 {
-		e.ok("no policy asks a GitOps tool")
+		e.ok("no policy waits for Argo CD or Flux (spec.gitOps.provider)")
 		return
 	}
 	there := 0
@@ -201,16 +206,16 @@ func checkGitOps(ctx context.Context, e *examination) {
 		}
 		switch policies := asked[provider]; {
 		case len(policies) > 0 && served:
-			e.ok("%s is served, as %d policies ask for", provider, len(policies))
+			e.ok("the CRDs of %s are installed, as required by %s", provider, words.Count(len(policies), "policy", "policies"))
 		case len(policies) > 0:
 			e.found(Problem, fmt.Sprintf("install %s, or set spec.gitOps.provider of the policy to None", provider),
-				"the API server does not serve the kinds of %s, which %s asks", provider, strings.Join(policies, ", "))
+				"the CRDs of %s are not installed, but spec.gitOps.provider requires them in %s", provider, strings.Join(policies, ", "))
 		}
 	}
 	if policies := asked[v1alpha1.ProviderAuto]; len(policies) > 0 && there == 0 {
 		e.found(Problem, "install Argo CD or Flux, or set spec.gitOps.provider of the policy to None",
-			"neither Argo CD nor Flux is served, and %s asks one of them", strings.Join(policies, ", "))
+			"neither Argo CD nor Flux is installed, but spec.gitOps.provider is Auto in %s", strings.Join(policies, ", "))
 	} else if len(policies) > 0 {
-		e.ok("%d of the tools that Auto asks are served", there)
+		e.ok("found the CRDs of %s for the policies with spec.gitOps.provider: Auto", words.Count(there, "GitOps tool", "GitOps tools"))
 	}
 }

@@ -15,9 +15,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-const withoutRotation = "running Pods keep their files, and KICK sees no change in the store"
+const withoutRotation = "running Pods keep their old files, and KICK cannot see changes in the external secret store"
 
-// checkRotation looks at the flags of the Secrets Store CSI driver, whose rotation is off by default.
+// checkRotation checks the flags of the Secrets Store CSI driver, whose rotation is off by default.
 func checkRotation(ctx context.Context, e *examination) {
 	var list appsv1.DaemonSetList
 	if e.failed(e.Client.List(ctx, &list), "the DaemonSet of the Secrets Store CSI driver") {
@@ -34,7 +34,7 @@ func checkRotation(ctx context.Context, e *examination) {
 	}
 	if drivers == 0 {
 		e.found(Unseen, "make sure that the driver runs with --enable-secret-rotation",
-			"the rotation of the Secrets Store CSI driver: no DaemonSet looks like the driver")
+			"cannot check secret rotation in the Secrets Store CSI driver: the driver's DaemonSet was not found")
 	}
 }
 
@@ -44,11 +44,11 @@ func isDriver(container corev1.Container) bool {
 }
 
 func checkDriver(ctx context.Context, e *examination, name string, container *corev1.Container) {
-	subject := "the rotation of the Secrets Store CSI driver (DaemonSet " + name + ")"
+	subject := "secret rotation in the Secrets Store CSI driver (DaemonSet " + name + ")"
 	value, set := flagOf(container, "enable-secret-rotation")
 	switch on, err := strconv.ParseBool(cmp.Or(value, strconv.FormatBool(set))); {
 	case err != nil:
-		e.found(Unseen, "make sure that the value is true", "%s: --enable-secret-rotation is %q", subject, value)
+		e.found(Unseen, "make sure that the value is true", "cannot check %s: --enable-secret-rotation is %q", subject, value)
 		return
 	case !on:
 		e.found(Warning, "set enableSecretRotation=true in the driver's chart, or add its flag --enable-secret-rotation",

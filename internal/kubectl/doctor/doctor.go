@@ -1,5 +1,5 @@
 // Package doctor diagnoses an installation of KICK. It only reads and makes dry runs. Each problem comes with a remedy. If
-// the user lacks the right for a check, the doctor says so and does not guess.
+// the user lacks the permission for a check, the doctor says so and does not guess.
 package doctor
 
 import (
@@ -66,7 +66,7 @@ type examination struct {
 	check    string
 }
 
-// Examine makes all checks, in an order in which the cause of a trouble comes before its effects.
+// Examine makes all checks, in an order in which the cause of a problem comes before its effects.
 func Examine(ctx context.Context, in Input) []Finding {
 	e := &examination{Input: in, parsed: map[string][]policy.Policy{}}
 	for _, check := range []struct {
@@ -111,11 +111,11 @@ func (e *examination) failed(err error, what string) bool {
 	case err == nil:
 		return false
 	case meta.IsNoMatchError(err):
-		e.found(Unseen, crdRemedy, "%s: the API server does not serve that kind", what)
+		e.found(Unseen, crdRemedy, "cannot check %s: the CRD is not installed", what)
 	case apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err):
-		e.found(Unseen, "run kubectl kick doctor as an administrator", "%s: you lack the permission to check this", what)
+		e.found(Unseen, "run kubectl kick doctor as an administrator", "cannot check %s: you do not have the permission", what)
 	default:
-		e.found(Problem, "find out why the API server answers so, and run the doctor again", "%s: %v", what, err)
+		e.found(Problem, "fix the cause of this error, then run kubectl kick doctor again", "cannot check %s: %v", what, err)
 	}
 	return true
 }
@@ -142,7 +142,10 @@ func HasProblem(findings []Finding) bool {
 	return slices.ContainsFunc(findings, func(f Finding) bool { return f.Status == Problem })
 }
 
-var marks = map[Status]string{OK: "ok", Warning: "WARNING", Problem: "PROBLEM", Unseen: "not seen"}
+var marks = map[Status]string{OK: "ok", Warning: "WARNING", Problem: "PROBLEM", Unseen: "skipped"}
+
+// titles replace names of checks in the text. The JSON keeps the names, because programs match them.
+var titles = map[string]string{"Rights": "Permissions", "Account": "Service account"}
 
 // WriteText writes findings for people.
 func WriteText(out io.Writer, findings []Finding) error {
@@ -151,13 +154,13 @@ func WriteText(out io.Writer, findings []Finding) error {
 	w.Table(func(row func(cells ...string)) {
 		for _, finding := range findings {
 			counts[finding.Status]++
-			row(marks[finding.Status], finding.Check, finding.Detail)
+			row(marks[finding.Status], cmp.Or(titles[finding.Check], finding.Check), finding.Detail)
 			if finding.Remedy != "" {
 				row("", "", "→ "+finding.Remedy)
 			}
 		}
 	})
-	w.Line("\n%s ok, %s, %s, %d not seen.", words.Count(counts[OK], "check", "checks"),
+	w.Line("\n%s ok, %s, %s, %d skipped.", words.Count(counts[OK], "check", "checks"),
 		words.Count(counts[Problem], "problem", "problems"), words.Count(counts[Warning], "warning", "warnings"), counts[Unseen])
 	return w.Err()
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
-// checkIntegrations looks for the CRDs and rights that policies ask for. It says nothing in a cluster that uses none of them.
+// checkIntegrations looks for the CRDs and permissions that policies ask for. It says nothing in a cluster that uses none of them.
 func checkIntegrations(ctx context.Context, e *examination) {
 	stored, err := e.policies(ctx)
 	if err != nil {
@@ -27,7 +27,7 @@ func checkIntegrations(ctx context.Context, e *examination) {
 			return !f.Asked(&p.Terms().Discovery) || !e.watches(p.GetNamespace())
 		})
 		served, err := e.serves(f.Resource)
-		if len(asking) > 0 && !e.failed(err, "the kinds of "+f.Name) {
+		if len(asking) > 0 && !e.failed(err, "the CRDs of "+f.Name) {
 			checkFeature(ctx, e, f, asking, served)
 		}
 		if served && f == feature.SecretsStoreCSI && len(asking) > 0 {
@@ -54,12 +54,12 @@ func checkFeature(ctx context.Context, e *examination, f *feature.Feature, askin
 	for i := range asking {
 		names[i] = nameOf(asking[i])
 	}
-	askedBy := f.Name + ", asked for by " + words.Some(names)
+	askedBy := f.Name + ", required by " + words.Some(names)
 	switch {
 	case !served:
-		e.found(Problem, f.HowToInstall(), "%s: the API server does not serve %s", askedBy, f.Resource.GroupResource())
+		e.found(Problem, f.HowToInstall(), "%s: the CRD %s is not installed", askedBy, f.Resource.GroupResource())
 	case e.grants(ctx, permissionsOf(metav1.NamespaceAll, f.Rules...), askedBy+": ", f.HowToGrant()):
-		e.ok("%s: served, and KICK has the permissions", askedBy)
+		e.ok("%s: the CRD is installed, and KICK has the permissions it needs", askedBy)
 	}
 }
 
@@ -68,7 +68,7 @@ func checkRolloutsSeen(ctx context.Context, e *examination) {
 	rollouts := feature.ArgoRollouts.Resource
 	e.grants(ctx, permissionsOf(metav1.NamespaceAll, rbacv1.PolicyRule{
 		APIGroups: []string{rollouts.Group}, Resources: []string{rollouts.Resource}, Verbs: []string{"get", "list", "watch"},
-	}), "KICK cannot recognize a Deployment behind the workloadRef of a Rollout: ", rolesRemedy)
+	}), "KICK cannot tell which Deployments an Argo Rollout references with workloadRef: ", rolesRemedy)
 }
 
 // hintAtRollouts names the Rollouts that no policy in their reach asks for. That may be meant, so it is no warning.
@@ -77,7 +77,7 @@ func hintAtRollouts(ctx context.Context, e *examination, asking []v1alpha1.Polic
 	for _, namespace := range e.namespaces() {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(v1alpha1.ArgoRollout.GroupVersion().WithKind(string(v1alpha1.ArgoRollout) + "List"))
-		if err := e.Client.List(ctx, list, client.InNamespace(namespace)); e.failed(err, "the Rollouts of Argo Rollouts") {
+		if err := e.Client.List(ctx, list, client.InNamespace(namespace)); e.failed(err, "the Argo Rollouts") {
 			return
 		}
 		for i := range list.Items {
@@ -91,7 +91,7 @@ func hintAtRollouts(ctx context.Context, e *examination, asking []v1alpha1.Polic
 		}
 	}
 	if f := feature.ArgoRollouts; len(left) > 0 {
-		e.found(OK, "to have them restarted, add Rollout to "+f.Field+" of a policy, and "+f.HowToGrant(),
-			"no policy asks for these Rollouts: %s", words.Some(left))
+		e.found(OK, "if KICK should restart them, add Rollout to "+f.Field+" of a policy, and "+f.HowToGrant(),
+			"KICK does not restart these Argo Rollouts, because no policy includes their kind: %s", words.Some(left))
 	}
 }

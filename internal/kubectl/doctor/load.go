@@ -20,7 +20,8 @@ func checkProgress(ctx context.Context, e *examination) {
 	lease := &coordinationv1.Lease{}
 	err := e.Client.Get(ctx, client.ObjectKey{Namespace: e.Namespace, Name: v1alpha1.ProgressLease}, lease)
 	if at := lease.Spec.RenewTime; err == nil && at != nil && e.Now().Sub(at.Time) < time.Minute { // checkLeader reports an error.
-		e.ok("%s background checks of sources and workloads are done; changes go first", lease.Annotations[v1alpha1.ProgressAnnotation])
+		e.ok("%s background checks of Secrets, ConfigMaps and workloads are done; KICK handles new changes first",
+			lease.Annotations[v1alpha1.ProgressAnnotation])
 	}
 }
 
@@ -28,24 +29,25 @@ func checkProgress(ctx context.Context, e *examination) {
 func checkMemory(ctx context.Context, e *examination) {
 	var pods corev1.PodList
 	if e.manager == nil || e.failed(e.Client.List(ctx, &pods, client.InNamespace(e.Namespace),
-		client.MatchingLabels(e.manager.Deployment.Spec.Template.Labels)), "the Pods of KICK") {
+		client.MatchingLabels(e.manager.Deployment.Spec.Template.Labels)), "KICK's Pods") {
 		return
 	}
 	for _, pod := range pods.Items {
 		manager := pod.Spec.Containers[0]
 		limit := manager.Resources.Limits.Memory().Value() >> 20
-		remedy := fmt.Sprintf("set the chart's resources.limits.memory to %dMi", 2*limit)
+		remedy := fmt.Sprintf("set the chart value resources.limits.memory to %dMi", 2*limit)
 		if limit == 0 {
-			remedy = "raise the chart's resources.requests.memory: without a limit, the node ran out of memory"
+			remedy = "raise the chart value resources.requests.memory: the Pod has no memory limit, so its node ran out of memory"
 		}
 		for _, status := range pod.Status.ContainerStatuses {
 			if last := status.LastTerminationState.Terminated; status.Name == manager.Name && last != nil && last.Reason == "OOMKilled" {
-				e.found(Warning, remedy, "%s was OOMKilled at %s; restarts: %d", pod.Name, last.FinishedAt.UTC().Format(time.RFC3339),
+				e.found(Warning, remedy, "%s was OOMKilled at %s; container restarts: %d", pod.Name,
+					last.FinishedAt.UTC().Format(time.RFC3339),
 					status.RestartCount)
 			}
 		}
 		if used := memoryOf(ctx, e, &pod) >> 20; limit > 0 && used > limit*4/5 {
-			e.found(Warning, remedy, "%s uses %d MiB of its limit of %d MiB", pod.Name, used, limit)
+			e.found(Warning, remedy, "%s uses %d MiB of its %d MiB memory limit", pod.Name, used, limit)
 		}
 	}
 }

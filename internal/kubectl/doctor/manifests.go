@@ -14,7 +14,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/words"
 )
 
-// checkManifests warns of managed workloads whose manifests work against the stamp. It has one finding for each cause.
+// checkManifests warns of managed workloads whose manifests conflict with KICK's restarts. It has one finding for each cause.
 func checkManifests(ctx context.Context, e *examination) {
 	all, err := (&workload.Client{Live: e.Client}).InNamespace(ctx, metav1.NamespaceAll)
 	if e.failed(err, "the workloads of all namespaces") {

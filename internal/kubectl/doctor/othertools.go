@@ -63,7 +63,8 @@ func (e *examination) pausedByReloader(all []*workload.Workload, reloaders []mig
 	}
 	if slices.Sort(paused); len(paused) > 0 {
 		e.found(Warning, "run: kubectl rollout resume deployment/NAME -n NAMESPACE",
-			"Reloader has paused %s; without Reloader nothing resumes it, and KICK restarts no paused Deployment", words.Some(paused))
+			"Reloader has paused %s; KICK does not restart a paused Deployment, and only Reloader resumes it automatically",
+			words.Some(paused))
 	}
 }
 
@@ -84,9 +85,10 @@ func (e *examination) beside(
 		}
 	}
 	if slices.Sort(shared); len(shared) == 0 {
-		e.ok("%s runs in namespace %s, and restarts no workload that KICK restarts", tool, runs.Namespace)
+		e.ok("%s runs in namespace %s, but does not restart any workload that KICK restarts", tool, runs.Namespace)
 		return
 	}
 	e.found(Warning, "uninstall "+string(tool)+", or run: kubectl scale deployment/"+runs.Name+" -n "+runs.Namespace+" --replicas=0",
-		"%s runs in namespace %s, so both tools restart %s; it also bypasses KICK's windows", tool, runs.Namespace, words.Some(shared))
+		"%[1]s runs in namespace %[2]s, so both %[1]s and KICK restart %[3]s; %[1]s also bypasses KICK's maintenance windows",
+		tool, runs.Namespace, words.Some(shared))
 }

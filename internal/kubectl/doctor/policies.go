@@ -11,6 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 // policies lists the policies of both kinds. The check of the CRDs reports a missing kind of cluster policies.
@@ -40,11 +41,11 @@ func nameOf(of v1alpha1.Policy) string {
 	return cmp.Or(of.GetNamespace(), of.PolicyKind()) + "/" + of.GetName()
 }
 
-// checkPolicies looks for policies that a person has to mend.
+// checkPolicies looks for policies that the user has to fix.
 func checkPolicies(ctx context.Context, e *examination) {
 	unseen := e.watches(metav1.NamespaceAll) && apierrors.IsForbidden(e.Client.List(ctx, &v1alpha1.ClusterKickPolicyList{}))
 	if unseen {
-		e.found(Unseen, e.manager.PolicyReaderRemedy(), "ClusterKickPolicies: you may not list them, so no check covers them")
+		e.found(Unseen, e.manager.PolicyReaderRemedy(), "cannot check ClusterKickPolicies: you do not have permission to list them")
 	}
 	stored, err := e.policies(ctx)
 	if e.failed(err, "the policies of all namespaces") {
@@ -54,13 +55,13 @@ func checkPolicies(ctx context.Context, e *examination) {
 	for _, of := range stored {
 		switch stalled := meta.FindStatusCondition(of.State().Conditions, v1alpha1.ConditionStalled); {
 		case of.GetNamespace() == "" && !e.watches(metav1.NamespaceAll):
-			e.found(Warning, "install KICK without watchNamespaces, or write a KickPolicy in each namespace",
+			e.found(Warning, "install KICK without watchNamespaces, or create a KickPolicy in each namespace",
 				"%s has no effect: KICK is installed for some namespaces only", nameOf(of))
 		case !e.watches(of.GetNamespace()):
 			outside = append(outside, nameOf(of))
 		case stalled != nil && stalled.Status == metav1.ConditionTrue:
 			bad++
-			e.found(Problem, "mend the policy; kubectl kick preview -f checks it before",
+			e.found(Problem, "fix the policy; you can check it before you apply it with kubectl kick preview -f FILE",
 				"%s, %s: %s", nameOf(of), stalled.Reason, stalled.Message)
 		default:
 			inForce[of.PolicyKind()]++
@@ -72,24 +73,25 @@ func checkPolicies(ctx context.Context, e *examination) {
 		}
 	}
 	if len(outside) > 0 {
-		e.found(Warning, "add the namespace to the value watchNamespaces of the chart, unless another release works there",
-			"in namespaces that this KICK does not work in: %d, the first is %s", len(outside), outside[0])
+		e.found(Warning, "add the namespace to the chart value watchNamespaces, unless another KICK installation watches it",
+			"this KICK installation ignores policies in namespaces that it does not watch: %s", words.Some(outside))
 	}
 	switch {
 	case len(stored) == 0 && !unseen:
-		e.found(Warning, "make a KickPolicy: kubectl kick preview -f shows what it would do", "there are none, so KICK does nothing")
+		e.found(Warning, "create a KickPolicy; kubectl kick preview -f FILE shows what it would do",
+			"no policy exists, so KICK restarts nothing")
 	case bad == 0 && len(inForce) > 0:
 		reportAllInForce(e, inForce[v1alpha1.KindPolicy], inForce[v1alpha1.KindClusterPolicy])
 	}
 }
 
-// reportClusterHold names a cluster policy that holds all its restarts. That is no fault, but it explains why nothing restarts.
+// reportClusterHold names a cluster policy that blocks all its restarts. That is not an error, but it explains why nothing restarts.
 func reportClusterHold(e *examination, of v1alpha1.Policy) {
 	parsed, _ := policy.Parse(of) // A policy with errors is reported as stalled.
 	switch freeze := parsed.Schedule.Freeze(e.Now()); {
 	case !parsed.Cluster:
 	case parsed.Suspended:
-		e.ok("%s is suspended, so the restarts under it wait", nameOf(of))
+		e.ok("%s is suspended, so restarts of the workloads that it selects wait", nameOf(of))
 	case freeze != "" && !parsed.DryRun:
 		e.ok("%s is %s", nameOf(of), freeze)
 	}
@@ -100,35 +102,39 @@ func reportWaysAround(e *examination, of *v1alpha1.ClusterKickPolicy) {
 	spec := &of.Spec
 	windows := len(spec.Schedule.Windows) > 0
 	if spec.Discovery == nil && (windows || spec.Suspend) {
-		e.ok("%s has no discovery, so it reaches only workloads that another policy selects", nameOf(of))
+		e.ok("%s has no spec.discovery, so it only restricts workloads that another policy manages", nameOf(of))
 	}
-	const passes = "%s yields to an override that a RoleBinding can give, also by a wildcard or by cluster-admin"
+	const passes = "%s can be bypassed with kubectl kick restart --override by users who have the override permission in their own " +
+		"namespace, for example through a RoleBinding to cluster-admin or to a role with wildcards"
 	switch {
 	case spec.OverrideRight == v1alpha1.OverrideInCluster:
 	case spec.OverrideRight == v1alpha1.OverrideInNamespace:
 		e.ok(passes, nameOf(of))
 	case windows || spec.Restart.Canary > 0 || cmp.Or(spec.GitOps.Provider, v1alpha1.ProviderNone) != v1alpha1.ProviderNone:
-		e.found(Warning, "set spec.overrideRight to Cluster, or to Namespace if that is meant", passes, nameOf(of))
+		e.found(Warning, "set spec.overrideRight to Cluster to require a cluster-wide permission, or to Namespace if this is intended",
+			passes, nameOf(of))
 	}
 }
 
 func reportAllInForce(e *examination, own, cluster int) {
+	active := words.Count(own+cluster, "policy is", "policies are") + " in effect"
 	switch {
 	case cluster > 0:
-		e.ok("in force: all of %d; ClusterKickPolicies among them: %d", own+cluster, cluster)
+		e.ok("%s, including %s", active, words.Count(cluster, "ClusterKickPolicy", "ClusterKickPolicies"))
 	case !e.watches(metav1.NamespaceAll):
-		e.ok("in force: all of %d; KICK is installed for some namespaces only, so no ClusterKickPolicy applies", own)
+		e.ok("%s; KICK is installed for some namespaces only, so ClusterKickPolicies do not apply", active)
 	default:
-		e.ok("in force: all of %d", own)
+		e.ok("%s", active)
 	}
 }
 
 // oversightRemedies has a remedy for each reason that marks a valid policy as probably not meant that way.
 var oversightRemedies = map[string]string{
 	v1alpha1.ReasonNoWorkloads:     "deploy the workloads, or check the namespace of the policy",
-	v1alpha1.ReasonNothingSelected: "mend the selector or add the labels; kubectl kick preview -f shows what a policy selects",
-	v1alpha1.ReasonPodLabelsOnly:   "add the labels to the workloads themselves, if KICK should manage them",
-	v1alpha1.ReasonWindowOver:      "edit spec.schedule.windows; kubectl kick calendar -f shows the result",
+	v1alpha1.ReasonNothingSelected: "fix the selector or add the labels; kubectl kick preview -f FILE shows what a policy selects",
+	v1alpha1.ReasonPodLabelsOnly: "if KICK should manage these workloads, add the labels to the workloads, " +
+		"not only to their Pod templates",
+	v1alpha1.ReasonWindowOver: "edit spec.schedule.windows; kubectl kick calendar -f FILE shows the result",
 }
 
 // checkOversights warns of selectors that miss and of windows that are over.

@@ -10,16 +10,17 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // mostWorkloads limits the findings of one sort, of which each names a workload.
 const mostWorkloads = 10
 
-// checkRequests looks for restarts that a person has to help.
+// checkRequests looks for restarts that need the user's attention.
 func checkRequests(ctx context.Context, e *examination) {
 	var list v1alpha1.KickRequestList
-	if err := e.Client.List(ctx, &list); e.failed(err, "the requests of all namespaces") {
+	if err := e.Client.List(ctx, &list); e.failed(err, "the KickRequests of all namespaces") {
 		return
 	}
 	checkFlapping(e, list.Items)
@@ -35,15 +36,16 @@ func checkRequests(ctx context.Context, e *examination) {
 		}
 		if bad++; bad <= mostWorkloads {
 			target := connection.TargetOf(of)
-			e.found(Warning, fmt.Sprintf("kubectl kick explain %s -n %s", target.ID(), of.Namespace),
+			e.found(Warning, fmt.Sprintf("run kubectl kick explain %s -n %s", target.ID(), of.Namespace),
 				"%s, %s: %s", located(target), stalled.Reason, stalled.Message)
 		}
 	}
 	if bad > mostWorkloads {
-		e.found(Warning, "kubectl kick status -A", "%d more need somebody's help", bad-mostWorkloads)
+		e.found(Warning, "run kubectl kick status -A", "%s your attention",
+			words.Count(bad-mostWorkloads, "more restart needs", "more restarts need"))
 	}
 	if bad == 0 {
-		e.ok("none needs help; waiting: %d", waiting)
+		e.ok("no restart needs your attention; %s waiting", words.Count(waiting, "restart is", "restarts are"))
 	}
 }
 
@@ -59,14 +61,15 @@ func checkFlapping(e *examination, requests []v1alpha1.KickRequest) {
 			continue
 		}
 		if count++; count <= mostWorkloads {
-			e.found(Warning, "change the source less often, lower restart.minInterval, or label the source kick.dev/ignore=true",
-				"%s: the minimum interval has grown, because sources keep changing; they are written by %s",
+			e.found(Warning, "change the Secret or ConfigMap less often, label it kick.dev/ignore=true, "+
+				"or lower the policy's restart.minInterval",
+				"%s: KICK waits longer between restarts, because Secrets or ConfigMaps keep changing; they are written by %s",
 				located(connection.TargetOf(of)), last.StreakWriters)
 		}
 	}
 	if count > mostWorkloads {
-		e.found(Warning, "kubectl get events -A --field-selector reason=SourceFlapping",
-			"%d more have a longer minimum interval", count-mostWorkloads)
+		e.found(Warning, "run kubectl get events -A --field-selector reason=SourceFlapping",
+			"KICK also waits longer between restarts of %s", words.Count(count-mostWorkloads, "more workload", "more workloads"))
 	}
 }
 

@@ -71,21 +71,21 @@ func permissionsOf(namespace string, rules ...rbacv1.PolicyRule) (all []permissi
 	return all
 }
 
-const rolesRemedy = "helm upgrade --install kick charts/kick, with the values of the installation, brings the roles back; " +
-	"see whether somebody removed a binding"
+const rolesRemedy = "run helm upgrade with your current chart and values to restore KICK's RBAC roles and bindings"
 
 // checkRights asks the API server whether KICK's service account has the needed permissions.
 func checkRights(ctx context.Context, e *examination) {
 	if e.manager == nil {
-		e.found(Unseen, "", "the permissions of KICK's service account: the check needs KICK's Deployment")
+		e.found(Unseen, "", "cannot check the permissions of KICK's service account: the check needs KICK's Deployment")
 		return
 	}
 	if e.manager.WithoutSecrets() {
-		e.found(OK, "after you change a Secret, run kubectl kick restart for its workloads",
-			"%s: it restarts nothing for them, sends no notifications, and misses Helm releases in Secrets", policy.SecretsNotFollowed)
+		e.found(OK, "after you change a Secret, run kubectl kick restart for each workload that uses it",
+			"%s: changes to Secrets restart nothing, and KICK cannot send notifications or see Helm releases that are stored in Secrets",
+			policy.SecretsNotFollowed)
 	}
 	if needed := e.needed(); e.grants(ctx, needed, "", rolesRemedy) {
-		e.ok("%s has the %d permissions it needs", e.account(), len(needed))
+		e.ok("%s has the %d RBAC permissions it needs", e.account(), len(needed))
 	}
 }
 
@@ -121,7 +121,7 @@ func (e *examination) grants(ctx context.Context, needed []permission, prefix, r
 		}
 	}
 	if len(missing) > 0 {
-		e.found(Problem, remedy, "%s%s may not %s", prefix, e.account(), strings.Join(missing, ", "))
+		e.found(Problem, remedy, "%s%s lacks the permission to %s", prefix, e.account(), strings.Join(missing, ", "))
 	}
 	return len(missing) == 0
 }

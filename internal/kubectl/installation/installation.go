@@ -127,12 +127,13 @@ func (m *Manager) Watches(namespace string) bool {
 
 // NotWatched is the error for a namespace that KICK does not work in.
 func NotWatched(namespace string) error {
-	return fmt.Errorf("KICK does not work in namespace %s: it is not among its --watch-namespaces", namespace)
+	return fmt.Errorf("KICK does not watch namespace %s: the namespace is not in the chart value watchNamespaces (--watch-namespaces)",
+		namespace)
 }
 
 // PolicyReaderRemedy says how a user gets to read ClusterKickPolicies. The chart gives roles and Deployment the same prefix.
 func (m *Manager) PolicyReaderRemedy() string {
-	role := "kick-cluster-view (its default name), unless KICK is installed with watchNamespaces"
+	role := "kick-cluster-view (the default name; you do not need the role if KICK is installed with watchNamespaces)"
 	if m != nil {
 		role = m.Deployment.Name + "-cluster-view"
 	}

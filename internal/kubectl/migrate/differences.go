@@ -45,16 +45,17 @@ func (m *Migration) compare() {
 			m.say("Reloader in "+r.Namespace, note)
 		}
 		if !r.first {
-			m.say("Reloader in "+r.Namespace, "may be version 2. These differences are verified only for version 1.")
+			m.say("Reloader in "+r.Namespace, "may be version 2. This list of differences is verified only for version 1.")
 		}
 		if r.flags["webhook-url"] != "" {
-			m.say("Reloader in "+r.Namespace, "calls a webhook and restarts nothing (--webhook-url), so it gets no policy. The calls stop.")
+			m.say("Reloader in "+r.Namespace, "calls a webhook instead of restarting workloads (--webhook-url), "+
+				"so no policy replaces it. KICK will not make these calls.")
 		} else if r.on("alert-on-reload") {
 			m.alerts = true
 		}
 	}
 	if m.WithoutSecrets {
-		m.say("all workloads", policy.SecretsNotFollowed+", so their changes restart nothing. Set it to true.")
+		m.say("all workloads", policy.SecretsNotFollowed+", so changes to Secrets restart nothing. Set followSecrets to true.")
 	}
 	for _, w := range m.Workloads {
 		if slices.ContainsFunc(m.Reloaders, func(r Reloader) bool { return r.HasPaused(w) }) {
@@ -76,7 +77,7 @@ func (m *Migration) compareReloader(w Workload) {
 	r := &m.Reloaders[i]
 	asked := r.triggers(w).Asked()
 	if reason := r.whyIgnored(w, namespace); reason != "" {
-		m.sayIf(asked, w, "annotated, but Reloader "+reason+", so KICK does not restart them either.")
+		m.sayIf(asked, w, "annotated, but Reloader "+reason+", so KICK does not restart these workloads either.")
 		return
 	}
 	for _, complaint := range r.Misread(w.annotated()) {
@@ -89,27 +90,31 @@ func (m *Migration) compareReloader(w Workload) {
 		return
 	}
 	m.sayIf(r.on("reload-on-delete"), w, deletions)
-	m.sayIf(!r.on("reload-on-create"), w, "creating a source counts as a change for KICK, such as an optional Secret that comes late. "+
-		"To leave a source out, label it kick.dev/ignore=true.")
+	m.sayIf(!r.on("reload-on-create"), w,
+		"KICK also restarts when a Secret or ConfigMap is created, such as an optional Secret that is added later. "+
+			"To exclude a Secret or ConfigMap, label it kick.dev/ignore=true.")
 	_, pauses := r.pause(w)
-	m.sayIf(pauses && m.honors, w, "KICK does not read pause-period, and restarts sooner. Give them a copy of the policy, with that "+
-		"period as restart.quietPeriod and restart.maxQuiet.")
+	m.sayIf(pauses && m.honors, w,
+		"KICK ignores Reloader's pause-period annotation, and restarts sooner. To keep the delay, select these "+
+			"workloads with a copy of the policy that sets restart.quietPeriod and restart.maxQuiet to that period.")
 	if w.Kind == string(v1alpha1.ArgoRollout) {
 		m.sayIf(w.Downtime, w, downtime)
 		m.sayIf(w.Staged && w.Annotations[r.RolloutStrategy] != "restart", w, skippedSteps)
-		m.sayIf(w.Referenced != "", w, "KICK follows the template behind a workloadRef, which Reloader does not read. To opt out, set "+
+		m.sayIf(w.Referenced != "", w, "unlike Reloader, KICK also reads the Pod template that workloadRef references. To opt out, set "+
 			r.Auto+" to false on the Rollout.")
 	}
 }
 
 const (
-	deletions = "KICK does not restart when a source is deleted. Run kubectl kick restart after a deletion."
-	downtime  = "downtime at each restart, because Argo Rollouts evicts all their Pods before it starts new ones. " +
-		"To avoid it, run at least two replicas, and keep maxUnavailable below the number of replicas."
-	skippedSteps = "Reloader sends a change through the canary steps or the blue-green preview. KICK sets restartAt, which skips them. " +
-		"To keep them, give the source a new name for each change."
-	acceptedDowntime = "restart.downtime: Accept lets KICK evict all Pods of a Rollout at once, also of one that you add or scale " +
-		"down to one replica later. By default Reloader starts new Pods first. Without this setting, such Rollouts wait and stay stale."
+	deletions = "KICK does not restart a workload when its Secret or ConfigMap is deleted. Run kubectl kick restart after a deletion."
+	downtime  = "each restart causes downtime, because Argo Rollouts evicts all Pods before it starts new Pods. " +
+		"To avoid downtime, run at least two replicas, and keep maxUnavailable below the number of replicas."
+	skippedSteps = "Reloader sends a change through the canary steps or the blue-green preview. KICK sets spec.restartAt, " +
+		"which skips both.  " +
+		"To keep the steps or the preview, give the Secret or ConfigMap a new name for each change."
+	acceptedDowntime = "restart.downtime: Accept lets KICK evict all Pods of a Rollout at the same time, which causes downtime. " +
+		"This also applies to Rollouts that you later add or scale down to one replica. By default, Reloader starts new Pods first. " +
+		"Without this setting, KICK does not restart such Rollouts, and they keep the old values."
 )
 
 // reaches reports whether a printed policy can restart a workload, and says why not.
@@ -117,22 +122,25 @@ func (m *Migration) reaches(w Workload) bool {
 	why := unsupported[w.Kind]
 	switch {
 	case w.Kind == string(v1alpha1.ArgoRollout) && !m.honors:
-		why = "these policies restart no Rollout. Use --honor."
+		why = "these policies do not restart Argo Rollouts. To include them, run kubectl kick migrate --honor."
 	case !m.manages(w.Namespace):
-		why = "KICK manages nothing in its own namespace, or in one that it does not watch. Move them, or restart them yourself."
+		why = "KICK does not manage workloads in its own namespace, or in namespaces that it does not watch. " +
+			"Move these workloads, or restart them yourself."
 	case w.runBy != nil && m.honors && slices.ContainsFunc(m.Reloaders, func(r Reloader) bool { return r.Restarts(*w.runBy, nil) }):
 		return false
 	case w.runBy != nil:
-		why = "KICK never restarts a Deployment behind a workloadRef. Annotate its Rollout, and run migrate --honor again."
+		why = "KICK never restarts a Deployment that an Argo Rollout references with workloadRef. " +
+			"Annotate the Rollout, and run kubectl kick migrate --honor again."
 	}
 	m.sayIf(why != "", w, why)
 	return why == ""
 }
 
 var unsupported = map[string]string{
-	"CronJob":          "KICK starts no Job of a CronJob. The next run has the change, or run kubectl create job --from=cronjob/NAME.",
-	"Job":              "KICK does not run a Job again. Delete it and create it anew after a change.",
-	"DeploymentConfig": "KICK restarts no DeploymentConfig. Make it a Deployment, or run oc rollout latest after a change.",
+	"CronJob": "KICK does not trigger CronJobs. The next scheduled run has the new value. To start a run now, " +
+		"use kubectl create job --from=cronjob/NAME.",
+	"Job":              "KICK does not run a Job again. After a change, delete the Job and create it again.",
+	"DeploymentConfig": "KICK does not restart DeploymentConfigs. Convert to a Deployment, or run oc rollout latest after a change.",
 }
 
 // ambiguous reports whether the annotations rely on the lenient reading of Reloader 1.
@@ -150,8 +158,9 @@ func (m *Migration) compareWave(w Workload) {
 	for _, complaint := range foreign.UnhonouredOfWave(w.annotated()) {
 		m.say(w.located(), complaint)
 	}
-	m.sayIf(has(w.Annotations, foreign.WaveStopped), w, "Wave keeps their new Pods from being scheduled, since a source is missing. "+
-		"Before Wave goes, create that source, or set schedulerName in the Pod template back.")
+	m.sayIf(has(w.Annotations, foreign.WaveStopped), w,
+		"Wave blocks the scheduling of new Pods, because a Secret or ConfigMap is missing. "+
+			"Before you uninstall Wave, create the missing object, or restore schedulerName in the Pod template.")
 	if w.Waved() && m.reaches(w) {
 		m.say(w.located(), deletions)
 		extras := strings.TrimSpace(w.Annotations[foreign.WaveSecrets] + w.Annotations[foreign.WaveConfigMaps])
@@ -161,17 +170,20 @@ func (m *Migration) compareWave(w Workload) {
 
 // always are the differences that concern every workload.
 var always = []string{
-	"KICK restarts later. By default it waits for 5s without a change, 30s between two restarts, running rollouts, Helm and " +
-		"PodDisruptionBudgets (see kubectl explain kickpolicy.spec.restart), and restarts at most 50 workloads at once " +
+	"KICK does not restart immediately. By default it waits until nothing has changed for 5s, leaves 30s between two restarts of a " +
+		"workload, and waits for running rollouts, Helm upgrades and PodDisruptionBudgets (see kubectl explain kickpolicy.spec.restart). " +
+		"It restarts at most 50 workloads at a time " +
 		"(chart value maxConcurrentRestarts).",
-	"KICK sets the annotation kubectl.kubernetes.io/restartedAt, whatever the --reload-strategy: let your GitOps tool " +
-		"ignore it. Removing the old tool's variables or annotations from a Pod template restarts the Pods once.",
-	"While both tools run, a change may restart a workload twice. Set restart.quietPeriod: 30s for that time.",
+	"KICK always restarts by setting the annotation kubectl.kubernetes.io/restartedAt, regardless of Reloader's --reload-strategy. " +
+		"Configure your GitOps tool to ignore that annotation. " +
+		"Removing the old tool's environment variables or annotations from a Pod template restarts the Pods once.",
+	"While both tools run, a change may restart a workload twice. Set restart.quietPeriod: 30s until you uninstall the old tool.",
 }
 
 // notification is printed as a comment, because it needs a namespace and a Secret.
-const notification = `# Reloader's messages stop (ALERT_ON_RELOAD). Set the chart values notifications.allowedHosts and clusterName. In each
-# namespace, put the address into a Secret team-chat (key url, label kick.dev/notification=true), and apply:
+const notification = `# To replace Reloader's alerts (ALERT_ON_RELOAD), set the chart values notifications.allowedHosts and
+# clusterName. In each namespace, store the URL in a Secret team-chat (key url, label kick.dev/notification=true),
+# and apply:
 #   apiVersion: kick.dev/v1alpha1
 #   kind: KickNotification
 #   metadata: {name: team-chat}

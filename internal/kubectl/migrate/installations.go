@@ -54,7 +54,7 @@ func Find(ctx context.Context, reader client.Reader, infos []corev1.ConfigMap, d
 		container := &deployment.Spec.Template.Spec.Containers[max(index, 0)]
 		r.Deployment, r.first = deployment, firstVersion.MatchString(container.Image)
 		if ptr.Deref(deployment.Spec.Replicas, 1) == 0 {
-			r.note("is scaled to zero. The policies restart what it would restart.")
+			r.note("is scaled to zero. The policies restart the workloads that Reloader would restart if it were running.")
 		}
 		if info >= 0 {
 			r.readPublished(infos[info].Data)
@@ -68,10 +68,10 @@ func Find(ctx context.Context, reader client.Reader, infos []corev1.ConfigMap, d
 	for i := range infos {
 		if r := newReloader(infos[i].Namespace); !slices.ContainsFunc(found, func(o Reloader) bool { return o.Namespace == r.Namespace }) {
 			if complete {
-				r.note("is uninstalled. These policies go by its leftover ConfigMap %s, which may be outdated.", Info)
+				r.note("is uninstalled. These policies are based on its leftover ConfigMap %s, which may be outdated.", Info)
 			} else {
-				r.note("is known only by its ConfigMap %s, since you may not list its Deployment. It may be uninstalled, or watch "+
-					"fewer namespaces.", Info)
+				r.note("only its ConfigMap %s was found, because you do not have permission to list its Deployment. "+
+					"Reloader may be uninstalled, or may watch fewer namespaces.", Info)
 			}
 			r.readPublished(infos[i].Data)
 			found = append(found, r.settled())
@@ -88,7 +88,8 @@ func (r *Reloader) environment(ctx context.Context, reader client.Reader, contai
 			err = client.IgnoreNotFound(err)
 		}
 		if err != nil {
-			r.note("takes variables from the %s %s, which could not be read. Check it for settings and for ALERT_ON_RELOAD.", kind, name)
+			r.note("takes environment variables from the %s %s, which could not be read. Check that object for settings and for "+
+				"ALERT_ON_RELOAD.", kind, name)
 			return nil
 		}
 		return data

@@ -12,7 +12,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/policy"
 )
 
-const fewerSources = "their annotations name sources that these policies do not follow. Use --honor, or " + deps.ExtraSources + "."
+const fewerSources = "the annotations name Secrets or ConfigMaps that these policies do not cover. Use --honor, " +
+	"or list them in the annotation " + deps.ExtraSources + "."
 
 // Of makes policies that select by labels what the other tools restart.
 func Of(c Cluster) *Migration {
@@ -93,7 +94,7 @@ func (m *Migration) followsTemplate(r *Reloader, w Workload) bool {
 		seen, known := sources[source]
 		fires := asks.Fires(source, !known || seen.Annotations[r.Match] == "true")
 		if source.Kind == v1alpha1.SecretProviderClass {
-			m.sayIf(fires, w, "these policies follow no SecretProviderClass. Use --honor.")
+			m.sayIf(fires, w, "these policies do not restart for changes of a SecretProviderClass. Use --honor.")
 		} else if watched(source) {
 			both, more = both || fires, more || !fires
 		}
@@ -105,9 +106,11 @@ func (m *Migration) followsTemplate(r *Reloader, w Workload) bool {
 		}
 	}
 	m.sayIf(slices.ContainsFunc(named, func(s deps.Source) bool { return watched(s) && !slices.Contains(w.Consumes, s) }), w, fewerSources)
-	m.sayIf(both && more, w, "these policies restart them for every source of the Pod template, and Reloader for fewer. Use --honor.")
+	m.sayIf(both && more, w, "these policies restart for every Secret and ConfigMap in the Pod template, but Reloader only for some. "+
+		"Use --honor.")
 	future := !more && coversFutureSources(asks)
-	m.sayIf(!both && !future, w, "their annotations name nothing in the Pod template, so no policy selects them. Use --honor.")
+	m.sayIf(!both && !future, w,
+		"the annotations name nothing that the Pod template uses, so no policy selects these workloads. Use --honor.")
 	return both || future
 }
 
@@ -131,7 +134,8 @@ func (m *Migration) leaveOut(namespace string, all []Workload) {
 		switch {
 		case !ignored, source.Labels[policy.IgnoreLabel] == "true":
 		case slices.ContainsFunc(all, func(w Workload) bool { return w.Waved() && slices.Contains(w.Consumes, key) }):
-			m.say(namespace+"/"+name, "Reloader ignores them and Wave does not, so KICK restarts whatever reads them. Use --honor.")
+			m.say(namespace+"/"+name, "Reloader ignores these objects and Wave does not, so KICK restarts every workload that uses them. "+
+				"Use --honor.")
 		default:
 			m.before = append(m.before, fmt.Sprintf("kubectl label %s -n %s %s=true", name, namespace, policy.IgnoreLabel))
 		}

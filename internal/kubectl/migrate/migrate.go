@@ -1,5 +1,5 @@
 // Package migrate finds the workloads that Stakater Reloader and Wave restart, and writes KickPolicies to replace these
-// tools. It also says where KICK will act otherwise.
+// tools. It also says where KICK will behave differently.
 package migrate
 
 import (

@@ -75,7 +75,7 @@ func (r *Reloader) HasPaused(w Workload) bool { return w.Paused && has(w.Annotat
 func (r *Reloader) whyIgnored(w Workload, namespace labels.Set) string {
 	switch {
 	case r.flags["webhook-url"] != "":
-		return "calls a webhook in the place of restarts (--webhook-url)"
+		return "calls a webhook instead of restarting workloads (--webhook-url)"
 	case r.only != nil && !slices.Contains(r.only, w.Namespace):
 		return "watches other namespaces only"
 	case r.only == nil && slices.Contains(r.list("namespaces-to-ignore"), w.Namespace):

@@ -78,7 +78,7 @@ func (r *Reloader) readPublished(data map[string]string) {
 	}
 	var tree map[string]any
 	if json.Unmarshal([]byte(published), &tree) != nil {
-		r.note("has a ConfigMap %s without readable settings.", Info)
+		r.note("the settings in its ConfigMap %s cannot be read.", Info)
 		return
 	}
 	r.first = first
@@ -130,7 +130,8 @@ func (r *Reloader) readContainer(container *corev1.Container, env map[string]str
 		case s.flag == "webhook-url", s.flag == "alert-on-reload":
 			r.flags[s.flag] = "true"
 		default:
-			r.note("takes --%s from a Secret or an unreadable variable. The policies lack this setting: add it.", s.flag)
+			r.note("takes --%s from a Secret or from a variable that cannot be read. Add the equivalent setting to the policies yourself.",
+				s.flag)
 		}
 	}
 	for _, flag := range slices.Sorted(maps.Keys(given)) {
@@ -148,7 +149,7 @@ func (r *Reloader) readArguments(arguments []string, env map[string]string) map[
 		case strings.Contains(argument, " --"): // The command line of a shell.
 			all = append(all, strings.Fields(argument)...)
 		case argument == hidden:
-			r.note("takes an argument from a Secret or an unreadable variable. Check that the policies have that setting.")
+			r.note("takes an argument from a Secret or from a variable that cannot be read. Check that the policies have that setting.")
 			fallthrough
 		default:
 			all = append(all, argument)
@@ -192,7 +193,7 @@ func (r *Reloader) settled() Reloader {
 		switch name := r.flags[s.flag]; {
 		case s.name == nil, name == "":
 		case len(validation.IsQualifiedName(strings.ToLower(name))) > 0:
-			r.note("has a --%s that no annotation can have, so the policies go by the usual name.", s.flag)
+			r.note("its --%s is not a valid annotation name, so the policies use the default name.", s.flag)
 			delete(r.flags, s.flag)
 		default:
 			*s.name = name
@@ -203,7 +204,8 @@ func (r *Reloader) settled() Reloader {
 	}
 	r.namespaces, r.sources = r.selector("namespace-selector"), r.selector("resource-label-selector")
 	if len(r.unknown) > 0 {
-		r.note("has settings that migrate does not know, so the policies lack them: %s.", strings.Join(r.unknown, ", "))
+		r.note("has settings that kubectl kick migrate does not know, so the policies do not include them: %s.", strings.Join(r.unknown,
+			", "))
 	}
 	return *r
 }
@@ -216,7 +218,7 @@ func (r *Reloader) selector(flag string) labels.Selector {
 	}
 	selector, err := labels.Parse(strings.Join(terms, ","))
 	if _, expressible := labelSelector(selector); err != nil || !expressible {
-		r.note("has a --%s that no policy can express, so everything counts as selected. Add a selector to the policies.", flag)
+		r.note("its --%s cannot be converted, so the policies select everything. Add a selector to the policies.", flag)
 		return labels.Everything()
 	}
 	return selector

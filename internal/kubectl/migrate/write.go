@@ -28,7 +28,7 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 		w.Line("#   %s", command)
 	}
 	if !m.honors {
-		w.Line("# Recommended: kubectl kick migrate --honor. Its policy follows the annotations, in future workloads too.")
+		w.Line("# Recommended: kubectl kick migrate --honor. Its policy reads your existing annotations, also on future workloads.")
 	}
 	if m.Only != "" {
 		comment(w, "", "This covers only the namespace "+m.Only+". Add -A to check all namespaces before you uninstall Reloader or Wave.")
@@ -36,8 +36,8 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 	if len(m.policies) == 0 {
 		w.Line("# No policy to apply: found no workload that KICK can take over from Reloader or Wave.")
 	} else {
-		w.Line("# Apply this output with kubectl apply -f, uninstall the other tool, and run kubectl kick doctor.")
-		w.Line("#\n# Where KICK acts otherwise:")
+		w.Line("# Apply this output with kubectl apply -f, uninstall Reloader or Wave, and run kubectl kick doctor.")
+		w.Line("#\n# Where KICK behaves differently:")
 		for _, difference := range always {
 			comment(w, "- ", difference)
 		}
@@ -56,8 +56,8 @@ func (m *Migration) WriteYAML(out io.Writer) error {
 		comment(w, "- ", names+": "+d.text)
 	}
 	if others := m.otherPolicies(); len(others) > 0 && len(m.policies) > 0 {
-		comment(w, "- ", words.First(mostNames, others, 0)+": these policies exist already. Where they select the same workloads, their "+
-			"windows and stricter settings apply too. Delete those of an earlier migration.")
+		comment(w, "- ", words.First(mostNames, others, 0)+": these policies already exist. Where they select the same workloads, their "+
+			"windows and stricter settings apply too. Delete any that an earlier migration created.")
 	}
 	if m.alerts {
 		w.Lines(notification)

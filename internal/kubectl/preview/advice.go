@@ -20,7 +20,7 @@ import (
 // lately covers a monthly restart.
 const lately = 35 * 24 * time.Hour
 
-// OfOtherRestarts warns if the policies would refuse a restart such as somebody has made lately.
+// OfOtherRestarts warns if the policies would refuse a restart like one that a user or tool made recently.
 func OfOtherRestarts(w *workload.Workload, before, after []policy.Policy, now time.Time) []string {
 	deciding, _ := policy.Strictest(policy.Guards(after, w.Described(), w.Described(), now))
 	stamps := []string{w.TemplateAnnotations()[registration.RancherAnnotation]}
@@ -31,8 +31,8 @@ func OfOtherRestarts(w *workload.Workload, before, after []policy.Policy, now ti
 	}
 	for _, stamp := range slices.Backward(stamps) {
 		if at, err := time.Parse(time.RFC3339, stamp); err == nil && now.Sub(at) < lately && deciding.Guard == v1alpha1.GuardEnforce {
-			return []string{fmt.Sprintf("somebody other than KICK restarted it at %s, and %s would refuse the next such restart, "+
-				"for example by a CronJob; set spec.guard: Redirect to keep it working", stamp, deciding.Title())}
+			return []string{fmt.Sprintf("a user or another tool restarted this workload at %s, and %s would reject the next such restart, "+
+				"for example by a CronJob; set spec.guard: Redirect to keep such restarts working", stamp, deciding.Title())}
 		}
 	}
 	return nil
@@ -45,7 +45,7 @@ var reloading = regexp.MustCompile(`(^|[^p])reload|k8s-sidecar`)
 func OfReloaded(w *workload.Workload, sources []explain.Source) (warnings []string) {
 	spec, outage := w.PodSpec(), ""
 	if w.Key.Kind == v1alpha1.Deployment && !w.Rollout().Surges {
-		outage = ", and with the strategy Recreate each restart is an outage"
+		outage = ", and with the Recreate strategy each restart causes downtime"
 	}
 	once := func(c corev1.Container) bool { return c.RestartPolicy == nil }
 	running := append(slices.DeleteFunc(slices.Clone(spec.InitContainers), once), spec.Containers...)
@@ -57,8 +57,9 @@ func OfReloaded(w *workload.Workload, sources []explain.Source) (warnings []stri
 		counted := slices.ContainsFunc(sources, func(s explain.Source) bool { return s.Name == reference.String() && counts(s) })
 		inEnvironment := slices.ContainsFunc(reference.Readers, func(r deps.Reader) bool { return r.Channel == deps.Environment })
 		if sidecar >= 0 && counted && !inEnvironment {
-			warnings = append(warnings, fmt.Sprintf("the sidecar %s seems to reload %s, so restarts for it may be needless%s; "+
-				"if no other workload needs them, run: kubectl label %s -n %s %s=true", running[sidecar].Name, reference.Source, outage,
+			warnings = append(warnings, fmt.Sprintf("the sidecar %s seems to reload %s, so restarts for its changes may be unnecessary%s; "+
+				"if no other workload needs these restarts, run: kubectl label %s -n %s %s=true", running[sidecar].Name, reference.Source,
+				outage,
 				strings.ToLower(reference.String()), w.Key.Namespace, policy.IgnoreLabel))
 		}
 	}

@@ -61,7 +61,7 @@ const mostUnshared = 5
 
 func (r Report) writeCopies(w *text.Writer) {
 	if len(r.Copies) > 0 {
-		w.Line("\nSources in several namespaces (compared by name, not by content)")
+		w.Line("\nSecrets and ConfigMaps used in several namespaces (compared by name, not by content)")
 	}
 	unshared := 0
 	for i, c := range r.Copies {
@@ -78,7 +78,7 @@ func (r Report) writeCopies(w *text.Writer) {
 
 func (c Copies) write(w *text.Writer) {
 	if c.ReachWithout == 0 {
-		w.Line("  %s: Warning: it is in sharedSources, but no running workload of the policy consumes it; check its kind and name",
+		w.Line("  %s: Warning: listed in sharedSources, but no running workload that the policy selects uses it; check its kind and name",
 			c.Source)
 		return
 	}
@@ -86,14 +86,16 @@ func (c Copies) write(w *text.Writer) {
 		c.Source, words.Count(c.ReachWithout, "namespace", "namespaces"), c.ReachWith)
 	switch {
 	case !c.Shared:
-		w.Line("    not shared: if these are copies, add %s to spec.restart.sharedSources, with spec.restart.canary: 1 or more",
+		w.Line("    not shared: if these are copies, add %s to spec.restart.sharedSources, and set spec.restart.canary to 1 or more",
 			strings.ToLower(c.Source))
 	case len(c.First) == 0:
-		w.Line("    Warning: no consumer in canaryNamespaces can go first, so the restarts for a copied change would wait for ever")
+		w.Line("    Warning: no workload in canaryNamespaces can be the canary, so restarts for a change to these copies would wait " +
+			"forever")
 	default:
-		w.Line("    shared: first %s, because %s", words.Some(c.First), c.Why)
+		w.Line("    shared: KICK would restart %s first, because %s", words.Some(c.First), c.Why)
 	}
 	if c.CanariesFirst {
-		w.Line("    update the copies in canaryNamespaces first: a namespace that gets new content before any other does not wait")
+		w.Line("    update the copies in canaryNamespaces first: a namespace that gets the new value before all others does not wait for " +
+			"a canary")
 	}
 }

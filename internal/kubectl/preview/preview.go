@@ -86,7 +86,8 @@ func OfGenerated(sources []explain.Source) []string {
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("its owner %s generates %s, and may reload that itself; if so, set spec.discovery.generatedSources: Ignore",
+	return []string{fmt.Sprintf("its owner %s generates %s, and may apply changes without KICK; if so, "+
+		"set spec.discovery.generatedSources: Ignore",
 		owner, words.Some(names))}
 }
 
@@ -116,7 +117,7 @@ func (r Report) WriteText(out io.Writer, now time.Time) error {
 		r.writeCopies(w)
 	}
 	if !r.Offline {
-		w.List("Not seen", r.Unseen)
+		w.List("Could not read", r.Unseen)
 		r.writeWorkloads(w)
 		r.writeTrials(w)
 	}
@@ -124,23 +125,23 @@ func (r Report) WriteText(out io.Writer, now time.Time) error {
 }
 
 func (r Report) writePolicy(w *text.Writer, now time.Time) {
-	does := "is valid, and would be new"
+	does := "is valid, and would be created"
 	switch {
 	case r.Offline:
 		does = "is valid"
 	case r.Replaces:
-		does = "is valid, and would replace the one of that name"
+		does = "is valid, and would replace the existing policy"
 	}
 	if r.Cluster {
 		w.Line("ClusterKickPolicy %s %s", r.Policy, does)
 	} else {
-		w.Line("KickPolicy %s of namespace %s %s", r.Policy, r.Namespace, does)
+		w.Line("KickPolicy %s in namespace %s %s", r.Policy, r.Namespace, does)
 	}
 	switch r.Force {
 	case "Suspended":
-		w.Line("It is suspended: changes are seen, and restarts wait.")
+		w.Line("The policy is suspended: KICK records changes, but restarts wait.")
 	case "DryRun":
-		w.Line("It is a dry run: it says what it would restart, and restarts nothing.")
+		w.Line("The policy is in dry-run mode: KICK reports what it would restart, but restarts nothing.")
 	}
 	w.Line("Schedule: %s", r.Schedule.text(now))
 	for _, dates := range r.Schedule.Dates {
@@ -154,7 +155,7 @@ func (r Report) writePolicy(w *text.Writer, now time.Time) {
 func (s Schedule) text(now time.Time) string {
 	switch {
 	case s.Windows == 0:
-		return "always open, since it has no windows"
+		return "always open, because the policy has no windows"
 	case s.Open && s.Until == nil:
 		return "open, and does not close within 366 days"
 	case s.Open:
@@ -169,15 +170,15 @@ func (s Schedule) text(now time.Time) string {
 func (r Report) writeWorkloads(w *text.Writer) {
 	would, where := "manage", ""
 	if r.OnlyRestrains {
-		would = "restrain"
+		would = "restrict"
 	}
 	if r.Cluster && r.Namespace != "" {
 		where = " in namespace " + r.Namespace
 	}
 	if len(r.Workloads) == 0 {
-		w.Line("\nIt selects no workload that is there now%s.", where)
+		w.Line("\nThe policy selects no existing workload%s.", where)
 	} else {
-		w.Line("\nWorkloads it would %s%s: %d", would, where, len(r.Workloads))
+		w.Line("\nWorkloads that the policy would %s%s: %d", would, where, len(r.Workloads))
 		w.Table(func(row func(cells ...string)) {
 			row("  WORKLOAD", "PODS", "AT ONCE", "OTHER POLICIES", "SOURCES THAT COUNT")
 			for _, workload := range r.Workloads {
@@ -196,7 +197,7 @@ func (r Report) writeWorkloads(w *text.Writer) {
 		}
 	}
 	for _, name := range r.Released {
-		w.Line("No longer managed by it: %s", name)
+		w.Line("No longer managed by this policy: %s", name)
 	}
 	if !r.OnlyRestrains {
 		r.writeRestarts(w)
@@ -214,7 +215,7 @@ func (r Report) writeKindsLeftOut(w *text.Writer) {
 		}
 	}
 	if slices.Sort(names); len(names) > 0 {
-		w.Line("Left out by spec.discovery.sourceKinds: %s", words.Some(slices.Compact(names)))
+		w.Line("Excluded by spec.discovery.sourceKinds: %s", words.Some(slices.Compact(names)))
 	}
 }
 
@@ -231,11 +232,13 @@ func (r Report) writeRestarts(w *text.Writer) {
 		}
 	}
 	if stale > 0 {
-		w.Line("\nWorkloads whose Pods do not provably carry the content of their sources: %d. Each would be restarted once.", stale)
+		w.Line("\nKICK would restart %s once, because the Pods may have old values of their Secrets or ConfigMaps.",
+			words.Count(stale, "workload", "workloads"))
 	}
 	if len(unseen) > 0 {
-		w.Line("These restarts rest on a first sight alone: %s.", strings.Join(unseen, ", "))
-		w.Line("The last write of their sources may have changed only a label. If the Pods are fresh, set spec.adoption: Trust.")
+		w.Line("For %s, KICK has not seen a change: the Pods are only older than the last write to a Secret or ConfigMap.",
+			strings.Join(unseen, ", "))
+		w.Line("That write may have changed only a label. If you know that the Pods are up to date, set spec.adoption: Trust.")
 	}
 }
 

@@ -64,10 +64,10 @@ func counts(s explain.Source) bool {
 
 func (r Report) writeTrials(w *text.Writer) {
 	if len(r.Canaries) > 0 {
-		w.Line("\nCanaries")
+		w.Line("\nCanaries (the order of restarts after a change)")
 	}
 	for _, trial := range r.Canaries {
-		w.Line("  %s: %s goes first, because %s", trial.Source, trial.First[0], trial.Why)
+		w.Line("  %s: %s restarts first, because %s", trial.Source, trial.First[0], trial.Why)
 		if len(trial.First) > 1 {
 			w.Line("    together with %s", strings.Join(trial.First[1:], ", "))
 		}

@@ -53,7 +53,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		h.record = i.ledger.Get(key)
 	}
 	if i.sources[key.Kind] == nil {
-		h.doubt = "you may not list " + string(key.Kind) + "s"
+		h.doubt = "you do not have permission to list " + string(key.Kind) + "s"
 		return h
 	}
 	if h.Missing = h.metadata == nil; h.Missing {
@@ -68,17 +68,19 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	readSinceTheCall := !i.query.WrittenBy.IsZero() && last.ReadAt.After(i.query.WrittenBy)
 	switch order, err := resourceversion.CompareResourceVersion(last.Read, h.metadata.ResourceVersion); {
 	case last.Read == "" && asked:
-		h.assumption = "only KICK sees the removal of a key, and it did not answer: you need its restart role, and KICK has to run"
+		h.assumption = "only KICK can detect a removed key, and KICK did not respond: check that it is running and that you have its " +
+			"restart role (kick-restart by default)"
 	case last.Read == "", err == nil && order >= 0:
 	case !followed || !runs:
 		if h.outdated = true; !h.written.After(last.ReadAt) {
-			h.assumption = "KICK is stopped or no longer follows the source, whose last write has no timestamp and may have removed a key"
+			h.assumption = "the last write to the " + string(key.Kind) + " has no timestamp and may have removed a key, " +
+				"and KICK is stopped or no longer tracks the " + string(key.Kind)
 		}
 	case readSinceTheCall:
 	case h.written.After(last.ReadAt):
-		h.doubt = "KICK has yet to record the last write" + inspect.IfUnread
+		h.doubt = "KICK has not yet recorded the last write" + inspect.IfUnread
 	case i.now.Before(i.readBy(h.written)): // KICK records the removal of a key at once, and the labels of others never.
-		h.doubt = "KICK may have yet to read the last write, which takes up to " + inspect.AssumeReadAfter.String()
+		h.doubt = "KICK may not have read the last write yet, which takes up to " + inspect.AssumeReadAfter.String()
 	}
 	told := instant.Latest(requested, last.LastChange)
 	switch h.WrittenAt = h.written; {
@@ -87,7 +89,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	case told.Truncate(time.Second).After(h.written):
 		h.ChangedAt, h.WrittenAt, h.undated = told, time.Time{}, told
 	case !source.Dated(h.metadata):
-		h.WrittenAt, h.doubt = time.Time{}, "the source has no timestamp in managedFields"
+		h.WrittenAt, h.doubt = time.Time{}, "the "+string(key.Kind)+" has no timestamp in managedFields"
 	case h.recorded():
 		h.WrittenAt = h.record.ChangedAt
 	}

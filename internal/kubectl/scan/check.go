@@ -67,15 +67,16 @@ func (i *inventory) remarks() []string {
 	notes := slices.Concat(i.notes, i.policiesUnseen)
 	switch {
 	case i.kick != nil && !i.kick.Runs():
-		notes = append(notes, "KICK is not running, so it records and restarts nothing: see kubectl kick doctor")
+		notes = append(notes, "KICK is not running, so it does not record changes or restart workloads: run kubectl kick doctor")
 	case i.kickAbsent() && len(i.policies) > 0:
-		notes = append(notes, "No KICK is in namespace "+i.KickNamespace+": if it is elsewhere, add --kick-namespace")
+		notes = append(notes, "KICK is not installed in namespace "+i.KickNamespace+": if it is in another namespace, add --kick-namespace")
 	}
 	if i.withoutSecrets && i.query.Source.Kind != v1alpha1.ConfigMap {
-		notes = append(notes, policy.SecretsNotFollowed+": it restarts nothing for them, and this check goes by their timestamps")
+		notes = append(notes, policy.SecretsNotFollowed+": changes to Secrets restart nothing, and this check uses their timestamps")
 	}
 	if i.csiPods > 0 {
-		notes = append(notes, "The CSI volumes of "+words.Count(i.csiPods, "Pod", "Pods")+" are not checked: explain their workloads")
+		notes = append(notes, "The CSI volumes of "+words.Count(i.csiPods, "Pod",
+			"Pods")+" are not checked: to check them, run kubectl kick explain on the workloads")
 	}
 	return notes
 }
@@ -210,32 +211,34 @@ func (u *use) consumer() Consumer {
 
 // finding puts the result of the check into words.
 func (u *use) finding(pod *freshness.Pod, lacks bool) Finding {
-	h := u.history
+	h, kind := u.history, string(u.reference.Kind)
 	existed := u.reference.Required || h.record != nil
 	started := slices.ContainsFunc(u.reference.Readers, func(r deps.Reader) bool { return !pod.Runs[r.Container].First.IsZero() })
 	switch {
 	case pod.ScheduledAt.IsZero():
-		return Finding{UpToDate, "it is not scheduled, so it has read nothing"}
+		return Finding{UpToDate, "the Pod is not scheduled yet, so it has not read any value"}
 	case h.Missing && existed && started:
-		return Finding{Deleted, "it has started with a source that no longer exists"}
+		return Finding{Deleted, "the Pod started with a " + kind + " that no longer exists"}
 	case h.Missing && u.named:
-		return Finding{Assumed, "the source does not exist, and the Pod may have read it before it was deleted"}
+		return Finding{Assumed, "the " + kind + " does not exist, and the Pod may have read it before it was deleted"}
 	case h.Missing:
-		return Finding{UpToDate, "the source does not exist"}
+		return Finding{UpToDate, "the " + kind + " does not exist"}
 	case lacks && !u.trusted:
 		return u.howOld(pod)
 	case h.doubt != "":
 		return Finding{Unknown, h.doubt}
 	case lacks:
-		return Finding{Assumed, "it is older than the last write, and the policy has adoption: Trust"}
+		return Finding{Assumed, "the Pod is older than the last write to the " + kind + ", but the policy has adoption: Trust"}
 	case h.assumption != "":
 		return Finding{Assumed, h.assumption}
 	case u.named && u.startedWithSource(pod):
-		return Finding{Assumed, "it started in the second in which the source was created, and may have read a former source of that name"}
+		return Finding{Assumed, "the Pod started in the same second as the " + kind + " was created, " +
+			"and may have read an earlier " + kind + " with the same name"}
 	case h.reborn:
-		return Finding{Assumed, "an immutable source was recreated under this name, and a kubelet may serve its old copy: use a new name"}
+		return Finding{Assumed, "an immutable " + kind + " was recreated with the same name, " +
+			"and a kubelet may still serve its cached old copy: use a new name"}
 	default:
-		return Finding{UpToDate, "it started with the current value of the keys that it reads"}
+		return Finding{UpToDate, "the Pod started with the current values of the keys that it reads"}
 	}
 }
 
@@ -246,28 +249,28 @@ func (u *use) startedWithSource(pod *freshness.Pod) bool {
 		slices.ContainsFunc(u.reference.Readers, func(r deps.Reader) bool { return pod.Runs[r.Container].First.Equal(h.written) })
 }
 
-// howOld tells a Pod that must have the old value from one that may have read the source again.
+// howOld distinguishes a Pod that must have the old value from one that may have read the source again.
 func (u *use) howOld(pod *freshness.Pod) Finding {
 	second := u.line.ChangedAt.Truncate(time.Second)
 	if pod.ScheduledAt.Equal(second) {
-		return Finding{PerhapsOld, "it was scheduled in the second of the write"}
+		return Finding{PerhapsOld, "the Pod was scheduled in the same second as the last write"}
 	}
 	for _, reader := range deps.Find(deps.Merge(u.owner.fixed[pod.Name]), u.reference.Source).Readers {
 		if start := pod.Runs[reader.Container].Present; !start.IsZero() && start.Before(second) {
-			how := map[deps.Channel]string{deps.Environment: "its environment", deps.Volume: "a subPath"}[reader.Channel]
-			return Finding{Old, "container " + reader.Container + " has the source in " + how + ", which is never refreshed"}
+			how := map[deps.Channel]string{deps.Environment: "environment variables", deps.Volume: "subPath mounts"}[reader.Channel]
+			return Finding{Old, "container " + reader.Container + " reads the value through " + how + ", which Kubernetes never updates"}
 		}
 	}
 	for _, reader := range u.reference.Readers {
 		switch start := pod.Runs[reader.Container].Present; {
 		case start.IsZero() || !start.Before(second):
 		case reader.Channel == deps.Volume:
-			return Finding{PerhapsOld, "its volume gets the new files, and container " + reader.Container + " might not have reloaded them"}
+			return Finding{PerhapsOld, "the volume gets the new files, but container " + reader.Container + " might not have reloaded them"}
 		case reader.Channel == deps.Environment:
 			return Finding{PerhapsOld, "init container " + reader.Container + " has read the old value"}
 		default:
-			return Finding{PerhapsOld, "an annotation names the source, and the Pod is older than the write"}
+			return Finding{PerhapsOld, "an annotation declares the dependency, and the Pod is older than the last write"}
 		}
 	}
-	return Finding{PerhapsOld, "it was scheduled before the write, and its containers started later or have yet to start"}
+	return Finding{PerhapsOld, "the Pod was scheduled before the last write, but its containers started later or have not started yet"}
 }

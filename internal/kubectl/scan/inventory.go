@@ -85,16 +85,18 @@ func read(ctx context.Context, cluster *connection.Cluster, query Query) (_ *inv
 	}
 	i.now = cluster.Now()
 	parts := []part{
-		{i.readWorkloads, "Workloads: you may not list Deployments, StatefulSets and DaemonSets", &i.unseen},
-		{i.readReplicaSets, "The owners of Pods: you may not list ReplicaSets", &i.unseen},
-		{i.readLedger, "Exact times are in KICK's ledger: you may not list kickledgers in namespace " + cluster.KickNamespace, &i.notes},
-		{i.readPolicies, "KICK may manage more workloads than shown: you may not read its policies or namespace labels", &i.policiesUnseen},
-		{i.readRequests, "The state of KICK's restarts is unknown: you may not list kickrequests", &i.notes},
+		{i.readWorkloads, "Workloads: you do not have permission to list Deployments, StatefulSets and DaemonSets", &i.unseen},
+		{i.readReplicaSets, "The owners of Pods: you do not have permission to list ReplicaSets", &i.unseen},
+		{i.readLedger, "For exact change times, you need permission to list kickledgers in namespace " + cluster.KickNamespace, &i.notes},
+		{i.readPolicies, "KICK may manage more workloads than shown: you lack permission to read its policies or namespace labels",
+			&i.policiesUnseen},
+		{i.readRequests, "The state of KICK's restarts is unknown: you do not have permission to list kickrequests", &i.notes},
 	}
 	for _, kind := range source.Kinds() {
 		if query.Source.Kind == "" || query.Source.Kind == kind {
 			read := func(ctx context.Context) error { return i.readSources(ctx, kind) }
-			parts = append(parts, part{read, string(kind) + "s: you may not list them; reading their metadata needs that", &i.unseen})
+			parts = append(parts, part{read,
+				string(kind) + "s: you do not have permission to list them, which the check needs to read their metadata", &i.unseen})
 		}
 	}
 	failures := make([]error, len(parts))

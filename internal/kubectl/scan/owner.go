@@ -70,7 +70,7 @@ func (i *inventory) readJobs(ctx context.Context) error {
 		i.owners[job.GetUID()].declare(job)
 	})
 	if apierrors.IsForbidden(err) {
-		i.unseen, err = append(i.unseen, "The sources that Jobs declare: you may not list Jobs"), nil
+		i.unseen, err = append(i.unseen, "Dependencies in the annotations of Jobs: you do not have permission to list Jobs"), nil
 	}
 	return err
 }

@@ -43,11 +43,13 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 	})
 	switch {
 	case leaving && overdue:
-		return Restart{Summary: "a Pod is past its grace period", Remedy: "check the node and the finalizers of pod/" + pods[0].Name}
+		return Restart{Summary: "a Pod is still terminating after its grace period",
+			Remedy: "check the node and the finalizers of pod/" + pods[0].Name}
 	case leaving:
-		return Restart{Automatic: true, Summary: "the termination of its old Pods"}
+		return Restart{Automatic: true, Summary: "the old Pods to terminate"}
 	case u.history.Missing:
-		return Restart{Summary: "the source is missing", Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.Entry(), o)}
+		return Restart{Summary: "the " + string(u.reference.Kind) + " is missing", Remedy: fmt.Sprintf("restore %s, or remove it from %s",
+			u.reference.Entry(), o)}
 	case o.workload == nil:
 		return o.otherRestart()
 	case o.runsAs != "":
@@ -55,7 +57,7 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 	case o.workload.Rollout().OnDelete:
 		return Restart{Summary: "its update strategy is OnDelete", Remedy: "delete the Pods of " + o.String()}
 	case u.review == nil && len(i.policiesUnseen) > 0 && !i.kickAbsent() && !o.scope.CannotRead(u.reference.Kind):
-		summary := "KICK may restart it, by a policy that you may not read"
+		summary := "KICK may restart it, under a policy that you do not have permission to read"
 		if o.request != nil {
 			summary += " (its KickRequest shows " + cmp.Or(o.request.Status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"
 		}
@@ -69,9 +71,10 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 	case o.scope.CannotRead(u.reference.Kind) && o.scope.Wants(u.reference.Kind):
 		return Restart{Summary: "KICK does not follow Secrets", Remedy: "kubectl kick restart " + target}
 	case u.history.metadata.Labels[policy.IgnoreLabel] == "true":
-		return Restart{Summary: "the source has the label " + policy.IgnoreLabel, Remedy: "kubectl kick restart " + target}
+		return Restart{Summary: "the " + string(u.reference.Kind) + " has the label " + policy.IgnoreLabel,
+			Remedy: "kubectl kick restart " + target}
 	case u.review == nil:
-		return Restart{Summary: "no policy follows this source for it", Remedy: "kubectl kick restart " + target}
+		return Restart{Summary: "its policies do not cover this " + string(u.reference.Kind), Remedy: "kubectl kick restart " + target}
 	case i.kick != nil && !i.kick.Runs():
 		return Restart{Summary: "KICK is not running", Remedy: "kubectl kick doctor"}
 	default:
@@ -85,21 +88,21 @@ func (u *use) restartByKick(target string) Restart {
 	case o.scope.Suspended():
 		return Restart{Summary: "its policy is suspended", Remedy: explain}
 	case o.scope.DryRun():
-		return Restart{Summary: "its policy is a dry run", Remedy: explain}
+		return Restart{Summary: "its policy is in dry-run mode", Remedy: explain}
 	case u.review.Delivery() == assess.Undeliverable:
 		return Restart{Summary: "KICK's restart has failed", Remedy: explain}
 	case state.Paused:
 		return Restart{Summary: "it is paused", Remedy: "kubectl rollout resume " + target}
 	case state.Complete && state.Partial && len(u.review.Brings) == 0:
-		return Restart{Summary: "the Pods are below its partition", Remedy: "lower the partition of " + o.String()}
+		return Restart{Summary: "its rolling update partition excludes the old Pods", Remedy: "lower the partition of " + o.String()}
 	case o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled):
 		return Restart{Summary: "KICK's restart is stalled (" + o.request.Status.Ready().Reason + ")", Remedy: explain}
 	case len(u.review.Lacked) == 0 && u.reference.Exceeds(deps.Find(o.references, u.reference.Source)):
-		return Restart{Summary: "KICK follows only the keys that its template reads", Remedy: "finish the rollout of " + o.String()}
+		return Restart{Summary: "the current Pod template no longer reads the changed keys", Remedy: "finish the rollout of " + o.String()}
 	case o.request != nil && !o.request.Status.Phase.Terminal():
 		return Restart{Automatic: true, Summary: "KICK (" + cmp.Or(o.request.Status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"}
 	case !u.history.recorded():
-		return Restart{Automatic: true, Summary: "KICK, if the write has changed the content", Remedy: "kubectl kick restart " + target}
+		return Restart{Automatic: true, Summary: "KICK, if the last write changed the data", Remedy: "kubectl kick restart " + target}
 	default:
 		return Restart{Automatic: true, Summary: "KICK"}
 	}
@@ -111,19 +114,21 @@ func (o *owner) otherRestart() Restart {
 	switch annotation := restartAnnotations[group+"/"+o.Kind]; {
 	case annotation != "" && len(validation.IsDNS1123Subdomain(o.Name)) == 0:
 		target := fmt.Sprintf("%s.%s/%s -n %s", strings.ToLower(o.Kind), group, o.Name, o.namespace)
-		return Restart{Summary: "its operator has to be asked", Remedy: "kubectl annotate --overwrite " + target + " " + annotation}
+		return Restart{Summary: "its own operator restarts it only on request",
+			Remedy: "kubectl annotate --overwrite " + target + " " + annotation}
 	case o.Kind == "Pod":
-		return Restart{Summary: "it has no controller", Remedy: "delete " + o.String() + " and create it again"}
+		return Restart{Summary: "the Pod has no controller", Remedy: "delete " + o.String() + " and create it again"}
 	case o.Kind == "Job":
 		return Restart{Summary: "KICK does not restart Jobs", Remedy: "let " + o.String() + " finish, or delete it"}
 	case workload.Known(v1alpha1.WorkloadKind(o.Kind)):
-		return Restart{Summary: "it is deleted, or you may not list its kind", Remedy: "restart " + o.String()}
+		return Restart{Summary: "it was deleted, or you do not have permission to list its kind", Remedy: "restart " + o.String()}
 	default:
-		return Restart{Summary: "KICK does not restart this kind", Remedy: "restart " + o.String() + " its own way, or delete its Pods"}
+		return Restart{Summary: "KICK does not restart this kind of workload",
+			Remedy: "restart " + o.String() + " through its own controller, or delete its Pods"}
 	}
 }
 
-// nextStep prefers what needs a person to what KICK does anyway.
+// nextStep prefers a step that the user has to take to waiting for KICK.
 func (r *Report) nextStep() (step string) {
 	for _, source := range r.Sources {
 		for _, consumer := range source.Consumers {
@@ -139,9 +144,9 @@ func (r *Report) nextStep() (step string) {
 	case step != "":
 		return step
 	case len(r.Unseen) > 0:
-		return "run this again as a user who may list what was not seen"
+		return "run this command again as a user who has the missing permissions"
 	case len(r.Warnings) > 0:
-		return "correct the annotations that the warnings name"
+		return "fix the annotations that the warnings name"
 	case !r.Verified():
 		return "kubectl kick explain " + r.Sources[0].Entry() + " -n " + r.Sources[0].Namespace
 	case r.Namespace != "":

@@ -16,8 +16,14 @@ import (
 )
 
 // BlindSpots says what no scan can see.
-const BlindSpots = "Not checked: programs that read a source through the API without declaring it, image pull secrets, " +
-	"the nodePublishSecretRef of CSI volumes, files of Vault's agent, and consumers outside the cluster."
+const BlindSpots = "Not checked: programs that read a Secret or ConfigMap through the Kubernetes API (unless an annotation declares it), " +
+	"image pull secrets, the nodePublishSecretRef of CSI volumes, files written by Vault Agent, and consumers outside the cluster."
+
+// predicates say in a sentence what a state means.
+var predicates = map[State]string{
+	Old: "has the old value", PerhapsOld: "may have the old value", Deleted: "uses a deleted Secret or ConfigMap",
+	Unknown: "cannot be verified", Assumed: "is only assumed to be up to date",
+}
 
 // The limits of the text. JSON has none.
 const mostRows, mostRowsOfASource, mostPods, mostRemarks = 50, 10, 20, 10
@@ -30,7 +36,7 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 	for _, source := range r.Sources {
 		for n, c := range source.Consumers {
 			if !c.State.Stale() {
-				why := string(c.State) + ", because " + c.Why
+				why := "the result is " + string(c.State) + ", because " + c.Why
 				doubts[why] = append(doubts[why], source.Entry()+" in "+source.Namespace)
 				continue
 			}
@@ -63,7 +69,7 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 		for _, name := range slices.Sorted(maps.Keys(omitted)) {
 			more = append(more, fmt.Sprintf("%d of %s", omitted[name], name))
 		}
-		w.List("More rows, which -o wide shows:", Limited(more))
+		w.List("Rows not shown (use -o wide to see them):", Limited(more))
 		w.Line("")
 	}
 	w.Line("%s", r.summary(len(stale)))
@@ -83,7 +89,7 @@ func (r *Report) summary(stale int) string {
 	case stale > 0:
 		return fmt.Sprintf("Checked %s: %d may have an old value.", pods, stale)
 	case !r.Verified():
-		return "Checked " + pods + " in part: the result is incomplete."
+		return "Checked " + pods + ", but the result is incomplete."
 	default:
 		return "Checked " + pods + ": every Secret and ConfigMap in use is up to date."
 	}
@@ -99,7 +105,7 @@ func (r *Report) WriteDetails(out io.Writer) error {
 		}
 		w.Line("%s in %s: %s", source.Entry(), source.Namespace, last)
 		if len(source.Consumers) == 0 {
-			w.Line("  No running Pod refers to it.")
+			w.Line("  No running Pod uses this %s.", source.Kind)
 		}
 		for _, c := range source.Consumers[:min(len(source.Consumers), mostRows)] {
 			w.Line("  %s", c.Sentence())
@@ -115,13 +121,13 @@ func (r *Report) WriteDetails(out io.Writer) error {
 		}
 	}
 	if len(r.Sources) == 0 {
-		w.Line("It uses no Secret or ConfigMap.")
+		w.Line("No Secret or ConfigMap is in use.")
 	}
 	return r.writeEnd(w)
 }
 
 func (r *Report) writeEnd(w *text.Writer) error {
-	w.List("Not seen:", r.Unseen)
+	w.List("Could not read:", r.Unseen)
 	w.List("Warnings:", Limited(r.Warnings))
 	w.List("Notes:", slices.Concat(r.Notes, r.Legend()))
 	w.Line("\n%s\nNext: %s", BlindSpots, r.Next)
@@ -131,10 +137,11 @@ func (r *Report) writeEnd(w *text.Writer) error {
 // Legend says which of the times in the report are exact.
 func (r *Report) Legend() (lines []string) {
 	if slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.ChangedAt.IsZero() }) {
-		lines = append(lines, `"changed" is exact: KICK saw the content change`)
+		lines = append(lines, `A "changed" time is exact: KICK saw the data change`)
 	}
 	if slices.ContainsFunc(r.Sources, func(s Source) bool { return !s.WrittenAt.IsZero() }) {
-		lines = append(lines, `"written" comes from managedFields: a write may have changed no value, and removing a key has no timestamp`)
+		lines = append(lines, `A "written" time is the last write in managedFields: that write may not have changed a value, `+
+			"and the removal of a key leaves no timestamp")
 	}
 	return lines
 }
@@ -180,7 +187,7 @@ func (c *Consumer) Sentence() string {
 	if c.State == UpToDate {
 		return c.Owner + ": up to date"
 	}
-	said := fmt.Sprintf("%s: %s, in %d of %s", c.Owner, c.State, len(c.Affected()), words.Count(len(c.Pods), "Pod", "Pods"))
+	said := fmt.Sprintf("%s %s in %d of %s", c.Owner, predicates[c.State], len(c.Affected()), words.Count(len(c.Pods), "Pod", "Pods"))
 	switch restart := c.Restart; {
 	case !c.State.Stale():
 		return said + ", because " + c.Why

@@ -1,4 +1,4 @@
-// Package timeline puts changes, waits, stamps and rollouts of workloads on one axis: from requests, which keep the last
+// Package timeline puts changes, waits, restarts and rollouts of workloads on one axis: from requests, which keep the last
 // ten restarts, and from events, which keep about the last hour.
 package timeline
 
@@ -169,7 +169,7 @@ func (l *Lane) changes(status *v1alpha1.KickRequestStatus) {
 	for _, change := range all {
 		item := Item{Kind: Change, From: change.ChangedAt.Time, Text: string(change.Kind) + "/" + change.Name}
 		if change.Kind == v1alpha1.Manual {
-			item.Text = "restart asked for by " + change.Name
+			item.Text = "manual restart requested by " + change.Name
 		}
 		if len(change.Keys) > 0 {
 			item.Text += " (" + strings.Join(change.Keys, ", ") + ")"
@@ -197,7 +197,7 @@ func (l *Lane) has(kind Kind, at time.Time) bool {
 func (l *Lane) markCanary(current *v1alpha1.Rollout) {
 	for i := range slices.Backward(l.Items) {
 		if item := &l.Items[i]; item.Kind == Stamp && current != nil && current.Issued && current.Canary != "" {
-			item.Text += "; it " + current.Canary
+			item.Text += "; this workload " + current.Canary
 			return
 		}
 	}
@@ -218,9 +218,9 @@ func (l *Lane) restart(status *v1alpha1.KickRequestStatus, current *v1alpha1.Rol
 	if err != nil || l.has(Stamp, at) {
 		return
 	}
-	stamp := Item{Kind: Stamp, From: at, Text: "restartedAt was set"}
+	stamp := Item{Kind: Stamp, From: at, Text: "KICK set the restartedAt annotation"}
 	if current.WaitedFor != "" {
-		stamp.Text += ", which " + current.WaitedFor + " had held back"
+		stamp.Text += " after a wait (" + current.WaitedFor + ")"
 	}
 	l.Items = append(l.Items, stamp)
 	rollout := Item{Kind: Rollout, From: at, Text: "the Pods were being replaced"}

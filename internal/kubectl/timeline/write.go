@@ -17,7 +17,7 @@ const instantFormat = "2006-01-02 15:04:05"
 func (t Timeline) WriteText(out io.Writer) error {
 	w := text.NewWriter(out)
 	if len(t.Lanes) == 0 {
-		w.Line("Nothing is known since %s.", t.From.UTC().Format(time.RFC3339))
+		w.Line("KICK has no record of changes or restarts since %s.", t.From.UTC().Format(time.RFC3339))
 		return w.Err()
 	}
 	for i, lane := range t.Lanes {
@@ -31,7 +31,7 @@ func (t Timeline) WriteText(out io.Writer) error {
 			}
 		})
 	}
-	w.Line("\nTimes are UTC; now it is %s.", t.Now.UTC().Format(instantFormat))
+	w.Line("\nTimes are in UTC. The current time is %s.", t.Now.UTC().Format(instantFormat))
 	return w.Err()
 }
 
@@ -152,7 +152,7 @@ func drawLegend(d *picture.Drawing, a axis, y float64) {
 	next("schedule opens", func() { d.Diamond(x+6, y-4, 5, "open", "") })
 	next("now", func() { d.Line(x+6, y-12, x+6, y+4, "now") })
 	if len(a.stretches) > 1 {
-		next("time left out", func() { d.Cut(x+6, y-12, y+4) })
+		next("time skipped", func() { d.Cut(x+6, y-12, y+4) })
 	}
 }
 
@@ -163,7 +163,7 @@ func (t Timeline) WriteSVG(out io.Writer) error { return t.drawing().WriteSVG(ou
 func (t Timeline) WriteHTML(out io.Writer) error {
 	page := picture.Page{
 		Title:   title,
-		Intro:   "Requests keep the last ten restarts of each workload, and events about the last hour. Times are UTC.",
+		Intro:   "KickRequests keep the last ten restarts of each workload. Events add details for about the last hour. Times are in UTC.",
 		Drawing: t.drawing(), Head: []string{"Namespace", "Workload", "When", "What", "For", "Why"},
 	}
 	for _, lane := range t.Lanes {
