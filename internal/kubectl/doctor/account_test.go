@@ -45,9 +45,9 @@ func TestTheDoctorSaysWhatKICKsAccountCanWrite(t *testing.T) {
 		says            string
 	}{
 		"restricted":            {answer: refusal, status: doctor.OK, says: "cannot change a workload's Pod spec, or create arbitrary Secrets"},
-		"own certificate":       {answer: refusal, flag: "--webhook-cert-secret=tls", status: doctor.OK, says: "or rewrite its webhooks"},
+		"own certificate":       {answer: refusal, flag: "--webhook-cert-secret=tls", status: doctor.OK, says: "or rewrite KICK's webhook configuration"},
 		"not restricted":        {status: doctor.Warning, says: "is missing or only warns"},
-		"some namespaces":       {flag: "--watch-namespaces=shop", status: doctor.Warning, says: "with watchNamespaces the chart leaves it out"},
+		"some namespaces":       {flag: "--watch-namespaces=shop", status: doctor.Warning, says: "with watchNamespaces, the chart does not install"},
 		"refused by another":    {answer: errors.New("'calm' denied request: not today"), status: doctor.Unseen, says: "not today"},
 		"without impersonation": {noImpersonation: true, status: doctor.Unseen, says: "not impersonate system:serviceaccount:kick-system:kick"},
 	} {

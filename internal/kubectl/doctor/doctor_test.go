@@ -50,7 +50,7 @@ type fakeCluster struct {
 	objects   []client.Object
 	version   string
 	resources []*metav1.APIResourceList
-	// denied are the rights that KICK's account lacks, and hidden the kinds that the user may not see.
+	// denied are the permissions that KICK's account lacks, and hidden the kinds that the user may not see.
 	denied map[string]bool
 	hidden map[string]bool
 	// answer of the API server to the probe.
@@ -253,79 +253,79 @@ var cases = map[string]struct {
 	// says lists phrases that the text must contain, including the remedy.
 	says []string
 }{
-	"healthy":       {func(*testing.T, *fakeCluster) {}, false, []string{"0 problems", "kick-7d4b leads"}},
-	"an old server": {func(_ *testing.T, h *fakeCluster) { h.version = "v1.29.4" }, true, []string{"older than 1.30", "upgrade the cluster"}},
-	"no CRDs":       {func(_ *testing.T, h *fakeCluster) { h.resources = nil }, true, []string{"does not serve kickrequests", "install the CRDs"}},
+	"healthy":       {func(*testing.T, *fakeCluster) {}, false, []string{"0 problems", "kick-7d4b is the leader"}},
+	"an old server": {func(_ *testing.T, h *fakeCluster) { h.version = "v1.29.4" }, true, []string{"needs 1.30 or newer", "upgrade the cluster"}},
+	"no CRDs":       {func(_ *testing.T, h *fakeCluster) { h.resources = nil }, true, []string{"kickrequests.kick.dev is not installed", "install the CRDs"}},
 	"another schema": {func(_ *testing.T, h *fakeCluster) {
 		h.crd = func(crd *unstructured.Unstructured) {
 			versions, _, _ := unstructured.NestedSlice(crd.Object, "spec", "versions")
 			versions[0].(map[string]any)["schema"] = map[string]any{}
 			_ = unstructured.SetNestedSlice(crd.Object, versions, "spec", "versions")
 		}
-	}, false, []string{"another schema", "helm upgrade brings the CRDs along"}},
-	"no manager": {func(_ *testing.T, h *fakeCluster) { lose[*appsv1.Deployment](h) }, true, []string{"there is no KICK", "helm install kick"}},
-	"elsewhere":  {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Namespace = "tools" }, true, []string{"one in namespace tools", "--kick-namespace"}},
-	"no replica": {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 0 }, true, []string{"0 of 2 replicas", "describe pods"}},
+	}, false, []string{"a different schema", "helm upgrade also updates the CRDs"}},
+	"no manager": {func(_ *testing.T, h *fakeCluster) { lose[*appsv1.Deployment](h) }, true, []string{"KICK is not installed", "helm install kick"}},
+	"elsewhere":  {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Namespace = "tools" }, true, []string{"it is installed in namespace tools", "--kick-namespace"}},
+	"no replica": {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 0 }, true, []string{"0/2 replicas", "describe pods"}},
 	"another name": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Labels = map[string]string{"app.kubernetes.io/name": "restarter"} // by nameOverride
 		get[*appsv1.Deployment](h).Status.ReadyReplicas = 0
 		lose[*coordinationv1.Lease](h)
 	}, true, []string{"describe pods -l app.kubernetes.io/name=restarter", "logs -l app.kubernetes.io/name=restarter"}},
-	"one replica": {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 1 }, false, []string{"1 of 2 replicas"}},
-	"no leader":   {func(_ *testing.T, h *fakeCluster) { lose[*coordinationv1.Lease](h) }, true, []string{"no replica has ever led", "logs"}},
+	"one replica": {func(_ *testing.T, h *fakeCluster) { get[*appsv1.Deployment](h).Status.ReadyReplicas = 1 }, false, []string{"1/2 replicas"}},
+	"no leader":   {func(_ *testing.T, h *fakeCluster) { lose[*coordinationv1.Lease](h) }, true, []string{"no leader has been elected", "logs"}},
 	"a leader gone": {func(_ *testing.T, h *fakeCluster) {
 		get[*coordinationv1.Lease](h).Spec.RenewTime = &metav1.MicroTime{Time: noon.Add(-time.Minute)}
-	}, true, []string{"no replica leads", "1m0s ago"}},
+	}, true, []string{"there is no leader", "1m0s ago"}},
 	"a handover": {func(_ *testing.T, h *fakeCluster) {
 		get[*coordinationv1.Lease](h).Spec.HolderIdentity = new("")
 	}, false, []string{"has just stepped down"}},
-	"a right lost": {func(_ *testing.T, h *fakeCluster) { h.denied["patch deployments"] = true }, true, []string{"may not patch deployments.apps", "brings the roles back"}},
+	"a missing permission": {func(_ *testing.T, h *fakeCluster) { h.denied["patch deployments"] = true }, true, []string{"lacks the permission to patch deployments.apps", "restore KICK's RBAC roles"}},
 	"no registration": {func(_ *testing.T, h *fakeCluster) {
 		lose[*admissionregistrationv1.ValidatingWebhookConfiguration](h)
 		lose[*admissionregistrationv1.MutatingWebhookConfiguration](h)
 		h.answer = nil
-	}, true, []string{"guard.kick.dev is not registered", "asks no webhook", "brings the registration back"}},
+	}, true, []string{"guard.kick.dev is not registered", "does not call KICK's policy webhook", "restore the webhook configurations"}},
 	"no answer": {func(_ *testing.T, h *fakeCluster) {
 		h.answer = errors.New(`failed calling webhook "kickpolicy.kick.dev": x509: certificate signed by unknown authority`)
-	}, true, []string{"does not get an answer", "trusts the certificate"}},
+	}, true, []string{"cannot call KICK's webhooks", "trusts the webhook certificate"}},
 	"no CA": {func(_ *testing.T, h *fakeCluster) {
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
 			get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i].ClientConfig.CABundle = nil
 		}
-	}, true, []string{"holds no CA", "cainjector"}},
+	}, true, []string{"has no CA", "cainjector"}},
 	"an expired CA": {func(t *testing.T, h *fakeCluster) {
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
 			get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i].ClientConfig.CABundle = authority(t,
 				noon.AddDate(0, 0, -1))
 		}
-	}, true, []string{"expired on 2026-08-05", "renew it"}},
-	"a certificate near its end": {func(_ *testing.T, h *fakeCluster) {
+	}, true, []string{"expired on 2026-08-05", "replace it"}},
+	"a certificate that expires soon": {func(_ *testing.T, h *fakeCluster) {
 		get[*certmanagerv1.Certificate](h).Status.NotAfter.Time = noon.AddDate(0, 0, 4)
-	}, false, []string{"until 2026-08-10 only"}},
+	}, false, []string{"expires soon, on 2026-08-10"}},
 	"a certificate not ready": {func(_ *testing.T, h *fakeCluster) {
 		ready := &get[*certmanagerv1.Certificate](h).Status.Conditions[0]
 		ready.Status, ready.Message = "False", "the Issuer is missing"
 	}, true, []string{"not ready: the Issuer is missing", "describe certificate kick-webhook"}},
-	"an own certificate": {func(_ *testing.T, h *fakeCluster) { h.noCertManager = true }, false, []string{"one of your own"}},
-	"a guard that holds cert-manager": {func(_ *testing.T, h *fakeCluster) {
+	"an own certificate": {func(_ *testing.T, h *fakeCluster) { h.noCertManager = true }, false, []string{"you provide the webhook certificate"}},
+	"a webhook that blocks cert-manager": {func(_ *testing.T, h *fakeCluster) {
 		fail := admissionregistrationv1.Fail
 		for i := range get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks {
 			hook := &get[*admissionregistrationv1.ValidatingWebhookConfiguration](h).Webhooks[i]
 			hook.FailurePolicy, hook.NamespaceSelector = &fail, registration.NamespaceSelector(hook.Name, home)
 		}
-	}, false, []string{"in namespace cert-manager as well", "webhook.guard.excludedNamespaces"}},
+	}, false, []string{"rollout restart in namespace cert-manager", "webhook.guard.excludedNamespaces"}},
 	"no webhooks": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--webhook=false"}
-	}, false, []string{"switched off", "webhook.enabled: true"}},
+	}, false, []string{"webhooks are disabled", "webhook.enabled: true"}},
 	"a tool that is not there": {func(_ *testing.T, h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Spec.GitOps.Provider = v1alpha1.ProviderFlux
 	},
-		true, []string{"does not serve the kinds of Flux", "shop/web", "provider of the policy to None"}},
+		true, []string{"the CRDs of Flux are not installed", "shop/web", "provider of the policy to None"}},
 	"neither tool": {func(_ *testing.T, h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Spec.GitOps.Provider = v1alpha1.ProviderAuto
 	},
 		true, []string{"neither Argo CD nor Flux"}},
-	"a policy to mend": {func(_ *testing.T, h *fakeCluster) {
+	"an invalid policy": {func(_ *testing.T, h *fakeCluster) {
 		get[*v1alpha1.KickPolicy](h).Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled,
 			Status: metav1.ConditionTrue, Reason: "ScheduleInvalid", Message: "bad cron"}}
 	}, true, []string{"shop/web, ScheduleInvalid: bad cron", "kubectl kick preview"}},
@@ -338,7 +338,7 @@ var cases = map[string]struct {
 	}, false, []string{"shop/web, NothingSelected: a typo", "shop/web, WindowOver: an old freeze"}},
 	"a policy elsewhere": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=bank"}
-	}, false, []string{"this KICK does not work in: 1, the first is shop/web", "watchNamespaces"}},
+	}, false, []string{"that it does not watch: shop/web", "watchNamespaces"}},
 	"a policy at home": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=shop"}
 		astray := named(&v1alpha1.KickPolicy{}, home, "web")
@@ -348,7 +348,7 @@ var cases = map[string]struct {
 		}}
 		h.objects = append(h.objects, astray)
 	}, true, []string{"kick-system/web, ReservedNamespace: move the policy"}},
-	"no policy": {func(_ *testing.T, h *fakeCluster) { lose[*v1alpha1.KickPolicy](h) }, false, []string{"KICK does nothing"}},
+	"no policy": {func(_ *testing.T, h *fakeCluster) { lose[*v1alpha1.KickPolicy](h) }, false, []string{"no policy exists"}},
 	"a request to help": {func(_ *testing.T, h *fakeCluster) {
 		request := named(&v1alpha1.KickRequest{}, "shop", "deployment-web")
 		request.Spec.TargetRef = v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: "web"}
@@ -358,7 +358,7 @@ var cases = map[string]struct {
 	}, false, []string{"deployment/web in namespace shop, MissingSource", "kubectl kick explain deployment/web -n shop"}},
 	"little to see": {func(_ *testing.T, h *fakeCluster) {
 		h.hidden = map[string]bool{"deployments": true, "kickledgers": true, "webhooks": true, "secrets": true, "crds": true}
-	}, false, []string{"you lack the permission", "as an administrator"}},
+	}, false, []string{"you do not have the permission", "as an administrator"}},
 }
 
 func TestTheDoctor(t *testing.T) {

@@ -59,14 +59,14 @@ func TestTheDoctorNamesWhatAnIntegrationLacks(t *testing.T) {
 	}{
 		"installed, and not asked for": {[]step{argo, csi, denied("patch rollouts")}, false, nil},
 		"all there":                    {[]step{argo, asksRollouts, rolloutIn("shop")}, false, []string{"shop/web: served"}},
-		"no CRD":                       {[]step{asksRollouts}, true, []string{"does not serve rollouts.argoproj.io", "install Argo Rollouts"}},
+		"no CRD":                       {[]step{asksRollouts}, true, []string{"the CRD rollouts.argoproj.io is not installed", "install Argo Rollouts"}},
 		"no right to patch": {
 			[]step{argo, asksRollouts, denied("patch rollouts")}, true, []string{"patch rollouts.argoproj.io", "argoRollouts.enabled"},
 		},
 		"no right to the statuses": {
 			[]step{csi, followsCSI, denied("watch secretproviderclasspodstatuses")}, true, []string{"secretsStoreCSI.enabled"},
 		},
-		"no driver":                {[]step{csi, followsCSI}, false, []string{"no DaemonSet looks like the driver"}},
+		"no driver":                {[]step{csi, followsCSI}, false, []string{"the driver's DaemonSet was not found"}},
 		"rotation by default":      {[]step{csi, followsCSI, driver("v1.5.6")}, false, []string{"kube-system/csi) is off", "enableSecretRotation"}},
 		"rotation switched off":    {[]step{csi, followsCSI, driver("v1.5.6", rotates, rotates+"=false")}, false, []string{"is off"}},
 		"rotation by variable":     {[]step{csi, followsCSI, driver("v1.5.6", rotates+"=$(ON)")}, false, []string{`is "$(ON)"`}},

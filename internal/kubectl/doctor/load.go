@@ -42,8 +42,7 @@ func checkMemory(ctx context.Context, e *examination) {
 		for _, status := range pod.Status.ContainerStatuses {
 			if last := status.LastTerminationState.Terminated; status.Name == manager.Name && last != nil && last.Reason == "OOMKilled" {
 				e.found(Warning, remedy, "%s was OOMKilled at %s; container restarts: %d", pod.Name,
-					last.FinishedAt.UTC().Format(time.RFC3339),
-					status.RestartCount)
+					last.FinishedAt.UTC().Format(time.RFC3339), status.RestartCount)
 			}
 		}
 		if used := memoryOf(ctx, e, &pod) >> 20; limit > 0 && used > limit*4/5 {

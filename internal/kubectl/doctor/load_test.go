@@ -28,18 +28,18 @@ func linesOf(t *testing.T, h *fakeCluster, check string) (lines string) {
 
 func TestTheDoctorWarnsOfTooLittleMemory(t *testing.T) {
 	const (
-		killed = "warning: kick-a was OOMKilled at 2026-08-06T12:00:00Z; restarts: 3 → "
-		double = "set the chart's resources.limits.memory to 1024Mi"
+		killed = "warning: kick-a was OOMKilled at 2026-08-06T12:00:00Z; container restarts: 3 → "
+		double = "set the chart value resources.limits.memory to 1024Mi"
 	)
 	for name, tc := range map[string]struct{ app, limit, used, lastEnd, want string }{
 		"enough":                  {"kick", "512Mi", "409Mi", "Error", ""},
 		"no Metrics API":          {"kick", "512Mi", "", "Error", ""},
-		"near the limit":          {"kick", "512Mi", "419840Ki", "Error", "warning: kick-a uses 410 MiB of its limit of 512 MiB → " + double},
+		"near the limit":          {"kick", "512Mi", "419840Ki", "Error", "warning: kick-a uses 410 MiB of its 512 MiB memory limit → " + double},
 		"no limit":                {"kick", "0", "410Mi", "Error", ""},
 		"killed":                  {"kick", "512Mi", "", "OOMKilled", killed + double},
 		"another program, killed": {"other", "512Mi", "", "OOMKilled", ""},
 		"killed without a limit": {
-			"kick", "0", "", "OOMKilled", killed + "raise the chart's resources.requests.memory: without a limit, the node ran out of memory",
+			"kick", "0", "", "OOMKilled", killed + "raise the chart value resources.requests.memory: the Pod has no memory limit, so its node ran out of memory",
 		},
 	} {
 		h, pod := healthy(t), named(&corev1.Pod{}, home, "kick-a")
@@ -59,7 +59,7 @@ func TestTheDoctorWarnsOfTooLittleMemory(t *testing.T) {
 
 func TestTheDoctorShowsRecentProgress(t *testing.T) {
 	for age, want := range map[time.Duration]string{
-		10 * time.Second: "ok: 10 of 40 background checks of sources and workloads are done; changes go first → ",
+		10 * time.Second: "ok: 10 of 40 background checks of Secrets, ConfigMaps and workloads are done; KICK handles new changes first → ",
 		time.Hour:        "",
 	} {
 		h, lease := healthy(t), named(&coordinationv1.Lease{}, home, v1alpha1.ProgressLease)

@@ -14,7 +14,7 @@ import (
 
 func TestTheDoctorSaysWhenBothToolsRun(t *testing.T) {
 	const reloader, auto, wave = "ghcr.io/stakater/reloader:v1.4.21", "reloader.stakater.com/auto", "wave.pusher.com/update-on-config-change"
-	const both = "warning .* both tools restart deployment/web in namespace shop"
+	const both = "warning .* and KICK restart deployment/web in namespace shop"
 	for name, tc := range map[string]struct {
 		image, flag, annotation string
 		stopped, dryRun         bool

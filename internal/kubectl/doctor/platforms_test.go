@@ -48,7 +48,7 @@ func TestUnreadableClusterPoliciesDoNotCountAsNone(t *testing.T) {
 	lose[*v1alpha1.KickPolicy](h)
 	h.hidden["clusterkickpolicies"] = true
 	get[*appsv1.Deployment](h).Name = "restarter"
-	if said := h.diagnosis(t); !strings.Contains(said, "restarter-cluster-view") || strings.Contains(said, "KICK does nothing") {
+	if said := h.diagnosis(t); !strings.Contains(said, "restarter-cluster-view") || strings.Contains(said, "no policy exists") {
 		t.Errorf("want the role to bind, and no claim that there is no policy:\n%s", said)
 	}
 }

@@ -17,7 +17,7 @@ func TestTheDoctorSaysWhatAClusterPolicyHolds(t *testing.T) {
 		arguments []string
 	}{
 		"is frozen until the end of 2099-01-04 (UTC)":               {},
-		"is suspended, so the restarts under it wait":               {suspend: true},
+		"is suspended, so restarts of the workloads":                {suspend: true},
 		"has no effect: KICK is installed for some namespaces only": {arguments: []string{"--watch-namespaces=shop"}},
 	} {
 		h, freeze := healthy(t), named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
@@ -47,7 +47,7 @@ func TestTheDoctorSaysHowANamespacePassesAFreeze(t *testing.T) {
 			}
 			return ""
 		}
-		if said("that a RoleBinding can give") != want || said("reaches only workloads that another policy selects") != doctor.OK {
+		if said("can be bypassed with") != want || said("only restricts workloads that another policy manages") != doctor.OK {
 			t.Errorf("overrideRight %q: %+v", right, findings)
 		}
 	}

@@ -75,11 +75,11 @@ func TestEachDifferenceNamesOnlyTheWorkloadsThatItConcerns(t *testing.T) {
 		"no Rollouts":                {one, "", web(on), "downtime", false},
 		"a switch that 1 ignores":    {one, "--is-Argo-Rollouts=True", web(on, rollout(1, false)), "downtime", false},
 		"the upgrade":                {one, "--is-Argo-Rollouts=true", web(nil), "kick kick-*.tgz --namespace kick-system --reset-then-reuse-values", true},
-		"deletions":                  {one, "--reload-on-delete=true", web(on), "web: KICK does not restart when a source is deleted", true},
-		"deletions under Wave":       {one, "", web(set{wave: "true"}), "web: KICK does not restart when a source is deleted", true},
+		"deletions":                  {one, "--reload-on-delete=true", web(on), "web: KICK does not restart a workload when its Secret or ConfigMap is deleted", true},
+		"deletions under Wave":       {one, "", web(set{wave: "true"}), "web: KICK does not restart a workload when its Secret or ConfigMap is deleted", true},
 		"no deletions":               {one, "", web(on), "is deleted", false},
-		"creations":                  {one, "", web(on), "web: creating a source counts", true},
-		"creations under both":       {one, "--reload-on-create=true", web(on), "creating a source", false},
+		"creations":                  {one, "", web(on), "web: KICK also restarts when", true},
+		"creations under both":       {one, "--reload-on-create=true", web(on), "KICK also restarts when", false},
 		"the keys of Wave":           {one, "", web(set{wave: "true"}), "granularity: Key, honor: [Wave]", true},
 		"a lenient word, version 1":  {one, "", web(set{auto: "True"}), "version 2", false},
 		"a lenient word, version 2":  {two, "", web(set{auto: "True"}), "web: KICK reads annotations as Reloader 1 does", true},
@@ -166,7 +166,7 @@ func TestTheOutputSaysWhatItLeavesOut(t *testing.T) {
 			workload("Deployment", "kick", nil, in("kick-system"), labelled("app.kubernetes.io/name", "kick")),
 		},
 	}))
-	for text, want := range map[string]bool{"covers only the namespace shop": true, "no policy selects them": true, "deployment/kick": false} {
+	for text, want := range map[string]bool{"covers only the namespace shop": true, "no policy selects these workloads": true, "deployment/kick": false} {
 		if strings.Contains(printed, text) != want {
 			t.Errorf("want %q said: %t\n%s", text, want, printed)
 		}

@@ -73,7 +73,7 @@ func TestReloaderIsReadAsItRuns(t *testing.T) {
 			ConfigMapKeyRef: &corev1.ConfigMapKeySelector{LocalObjectReference: own, Key: "skipped"},
 		})}, "NotIn, values: [lab]", ""},
 		"a value in a Secret":   {installation{image: two, env: variable("NAMESPACES_TO_IGNORE", private)}, "takes --namespaces-to-ignore from a Secret", ""},
-		"a webhook in a Secret": {installation{image: two, env: variable("WEBHOOK_URL", private)}, "restarts nothing (--webhook-url)", "kind:"},
+		"a webhook in a Secret": {installation{image: two, env: variable("WEBHOOK_URL", private)}, "instead of restarting workloads (--webhook-url)", "kind:"},
 		"its own namespace": {installation{image: one, env: variable("KUBERNETES_NAMESPACE", corev1.EnvVarSource{
 			FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.namespace"},
 		})}, "In, values: [tools]", ""},

@@ -136,7 +136,7 @@ func TestAPauseIsOneRestartThatCollectsChanges(t *testing.T) {
 
 func TestKicksOwnNamespaceGetsNoPolicy(t *testing.T) {
 	printed := written(t, migrate.Cluster{Workloads: []migrate.Workload{workload("Deployment", "web", set{auto: "true"})}, Reserved: "shop"})
-	if strings.Contains(printed, "kind: KickPolicy") || !strings.Contains(printed, "shop/deployment/web: KICK manages nothing in its own namespace") {
+	if strings.Contains(printed, "kind: KickPolicy") || !strings.Contains(printed, "shop/deployment/web: KICK does not manage workloads in its own") {
 		t.Error(printed)
 	}
 }

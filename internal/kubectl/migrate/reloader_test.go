@@ -27,8 +27,8 @@ func (want outcome) check(t *testing.T, c migrate.Cluster) {
 	if covered := slices.Contains(names, c.Workloads[0].String()); covered != want.covered || slices.Contains(names, "statefulset/other") {
 		t.Errorf("the policies select %v in\n%s", names, printed)
 	}
-	remarks := strings.Count(printed, "# - shop/"+c.Workloads[0].String()) - strings.Count(says(printed), "creating a source counts") -
-		strings.Count(says(printed), "when a source is deleted")
+	remarks := strings.Count(printed, "# - shop/"+c.Workloads[0].String()) - strings.Count(says(printed), "KICK also restarts when") -
+		strings.Count(says(printed), "ConfigMap is deleted")
 	if unwanted := want.says == "" && remarks > 0; unwanted || !strings.Contains(says(printed), want.says) {
 		t.Errorf("does not say %q:\n%s", want.says, printed)
 	}
@@ -39,7 +39,7 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 		secretAuto    = "secret.reloader.stakater.com/auto"
 		configMapAuto = "configmap.reloader.stakater.com/auto"
 		exclude       = "secrets.exclude.reloader.stakater.com/reload"
-		unread        = "Reloader for fewer"
+		unread        = "Reloader only for some"
 	)
 	onlySecret := reads(deps.Source{Kind: v1alpha1.Secret, Name: "db"})
 	for name, tc := range map[string]struct {
@@ -56,16 +56,16 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 		"auto for Secrets":                      {workload("Deployment", "web", set{secretAuto: "t"}), outcome{true, unread}},
 		"auto for Secrets and no other is read": {workload("Deployment", "web", set{secretAuto: "t"}, onlySecret), outcome{true, ""}},
 		"auto for ConfigMaps and none is read": {workload("Deployment", "web", set{configMapAuto: "true"}, onlySecret),
-			outcome{false, "name nothing in the Pod template"}},
+			outcome{false, "name nothing that the Pod template uses"}},
 		"a source is excluded": {workload("Deployment", "web", set{auto: "true", exclude: "cache, db"}), outcome{true, unread}},
 		"a source is named":    {workload("Deployment", "web", set{secret: " db ,"}), outcome{true, unread}},
 		"sources are named by an expression": {workload("Deployment", "web", set{secret: "d[a-c]|x", configMap: "set.*"}),
 			outcome{true, ""}},
-		"an expression does not match all of the name": {workload("Deployment", "web", set{secret: "d"}), outcome{false, "name sources that these policies do not follow"}},
+		"an expression does not match all of the name": {workload("Deployment", "web", set{secret: "d"}), outcome{false, "that these policies do not cover"}},
 		"a name is no expression":                      {workload("Deployment", "web", set{auto: "true", secret: "db["}), outcome{true, `"db[" is not a regular expression`}},
 		"a source is named and auto is false": {workload("Deployment", "web", set{auto: "false", secret: "db"}, onlySecret),
 			outcome{true, ""}},
-		"what is named is not read": {workload("Deployment", "web", set{secret: "licence"}), outcome{false, "name sources that these policies do not follow"}},
+		"what is named is not read": {workload("Deployment", "web", set{secret: "licence"}), outcome{false, "that these policies do not cover"}},
 		"the pause is below a second": {workload("Deployment", "web", set{auto: "true", pause: "300ms"}),
 			outcome{true, ""}},
 		"a strategy for Rollouts": {workload("Deployment", "web", set{auto: "true", "reloader.stakater.com/rollout-strategy": "restart"}), outcome{true, ""}},
@@ -81,10 +81,10 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 		"a ConfigMap on the Pod template and a Secret on the workload": {workload("Deployment", "web", set{secret: "db"}, onTemplate(set{configMap: "settings"})),
 			outcome{true, ""}},
 
-		"a Rollout":           {workload("Rollout", "web", set{auto: "true"}), outcome{false, "restart no Rollout"}},
-		"a Rollout, template": {workload("Rollout", "web", nil, onTemplate(set{secret: "db"})), outcome{false, "restart no Rollout"}},
+		"a Rollout":           {workload("Rollout", "web", set{auto: "true"}), outcome{false, "do not restart Argo Rollouts"}},
+		"a Rollout, template": {workload("Rollout", "web", nil, onTemplate(set{secret: "db"})), outcome{false, "do not restart Argo Rollouts"}},
 		"a Job":               {workload("Job", "web", set{auto: "true"}), outcome{false, "does not run a Job again"}},
-		"a CronJob":           {workload("CronJob", "web", set{auto: "true"}), outcome{false, "starts no Job of a CronJob"}},
+		"a CronJob":           {workload("CronJob", "web", set{auto: "true"}), outcome{false, "does not trigger CronJobs"}},
 		"a CronJob without annotations": {workload("CronJob", "web", nil),
 			outcome{false, ""}},
 
@@ -92,7 +92,7 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 		"Wave takes no other word":        {workload("Deployment", "web", set{wave: "True"}), outcome{false, `"True" does not count`}},
 		"Wave reads no Pod template":      {workload("Deployment", "web", nil, onTemplate(set{wave: "true"})), outcome{false, ""}},
 		"Wave though Reloader is off":     {workload("Deployment", "web", set{wave: "true", auto: "false"}), outcome{true, ""}},
-		"Wave keeps Pods from scheduling": {workload("Deployment", "web", set{wave: "true", "wave.pusher.com/scheduling-disabled": "default-scheduler"}), outcome{true, "set schedulerName in the Pod template back"}},
+		"Wave keeps Pods from scheduling": {workload("Deployment", "web", set{wave: "true", "wave.pusher.com/scheduling-disabled": "default-scheduler"}), outcome{true, "restore schedulerName in the Pod template"}},
 	} {
 		t.Run(name, func(t *testing.T) { tc.want.check(t, migrate.Cluster{Workloads: []migrate.Workload{tc.workload}}) })
 	}
@@ -104,7 +104,7 @@ func TestSearchFindsSourcesThatAreMarked(t *testing.T) {
 		sources sources
 		want    outcome
 	}{
-		"one of two":            {sources{"shop": {secretNamed("db"): {Annotations: marked}, settings: {}}}, outcome{true, "Reloader for fewer"}},
+		"one of two":            {sources{"shop": {secretNamed("db"): {Annotations: marked}, settings: {}}}, outcome{true, "Reloader only for some"}},
 		"none":                  {sources{"shop": {secretNamed("db"): {Annotations: plain}, settings: {}}}, outcome{false, "name nothing"}},
 		"those that are unseen": {nil, outcome{true, ""}},
 	} {
@@ -132,10 +132,10 @@ func TestTheFlagsOfReloaderCount(t *testing.T) {
 		"no flags":                  {`{}`, web, outcome{false, ""}},
 		"all are restarted":         {`{"autoReloadAll": true}`, web, outcome{true, ""}},
 		"all but what says no word": {`{"autoReloadAll": true}`, workload("Deployment", "web", set{auto: "no"}), outcome{false, `"no" is neither`}},
-		"all CronJobs":              {`{"autoReloadAll": true}`, workload("CronJob", "web", nil), outcome{false, "starts no Job of a CronJob"}},
+		"all CronJobs":              {`{"autoReloadAll": true}`, workload("CronJob", "web", nil), outcome{false, "does not trigger CronJobs"}},
 		"all CronJobs, and this one reads nothing":  {`{"autoReloadAll": true}`, workload("CronJob", "web", nil, reads()), outcome{false, ""}},
 		"all CronJobs, which are ignored":           {`{"autoReloadAll": true, "workloadTypesToIgnore": ["cronjobs"]}`, workload("CronJob", "web", nil), outcome{false, ""}},
-		"all Rollouts":                              {`{"autoReloadAll": true, "isArgoRollouts": true}`, workload("Rollout", "web", nil), outcome{false, "restart no Rollout"}},
+		"all Rollouts":                              {`{"autoReloadAll": true, "isArgoRollouts": true}`, workload("Rollout", "web", nil), outcome{false, "do not restart Argo Rollouts"}},
 		"a Rollout without the flag":                {`{}`, workload("Rollout", "web", set{auto: "true"}), outcome{false, "runs without --is-Argo-Rollouts"}},
 		"another name, used":                        {`{"reloaderAutoAnnotation": "acme.com/auto"}`, workload("Deployment", "web", set{"acme.com/auto": "true"}), outcome{true, ""}},
 		"another name, unused":                      {`{"reloaderAutoAnnotation": "acme.com/auto"}`, annotated, outcome{false, "runs with another name for this annotation"}},
@@ -144,11 +144,11 @@ func TestTheFlagsOfReloaderCount(t *testing.T) {
 		"the namespace is ignored, and none asked":  {`{"namespacesToIgnore": ["shop"], "autoReloadAll": true}`, web, outcome{false, ""}},
 		"the namespace is selected":                 {`{"namespaceSelectors": ["team:*", "stage=live"]}`, annotated, outcome{true, ""}},
 		"the namespace is not selected":             {`{"namespaceSelectors": ["team:b"]}`, annotated, outcome{false, "does not select this namespace"}},
-		"a webhook is called in place of a restart": {`{"webhookUrl": "https://example.com/secret"}`, annotated, outcome{false, "calls a webhook in the place of restarts"}},
-		"a volume of the CSI driver":                {`{"enableCSIIntegration": true}`, workload("Deployment", "web", set{auto: "true"}, volume), outcome{true, "follow no SecretProviderClass"}},
+		"a webhook is called in place of a restart": {`{"webhookUrl": "https://example.com/secret"}`, annotated, outcome{false, "calls a webhook instead of restarting workloads"}},
+		"a volume of the CSI driver":                {`{"enableCSIIntegration": true}`, workload("Deployment", "web", set{auto: "true"}, volume), outcome{true, "do not restart for changes of a SecretProviderClass"}},
 		"a volume of the CSI driver, not watched":   {`{}`, workload("Deployment", "web", set{auto: "true"}, volume), outcome{true, ""}},
 		"nothing but such a volume": {`{"enableCSIIntegration": true}`, workload("Deployment", "web",
-			set{"secretproviderclass.reloader.stakater.com/reload": "vault"}, volume), outcome{false, "follow no SecretProviderClass"}},
+			set{"secretproviderclass.reloader.stakater.com/reload": "vault"}, volume), outcome{false, "do not restart for changes of a SecretProviderClass"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.want.check(t, migrate.Cluster{
@@ -172,7 +172,7 @@ func TestOnlyTheSourcesCountThatReloaderWatches(t *testing.T) {
 	for name, tc := range map[string]struct{ options, says string }{
 		"by label":           {`{"resourceSelectors": ["tier:db"]}`, "dependencySelector: {matchExpressions: [{key: tier, operator: In, values: [db]}]}"},
 		"but for a label":    {`{"resourceSelectors": ["tier!=cache"]}`, "operator: NotIn, values: [cache]"},
-		"by a label too odd": {`{"resourceSelectors": ["tier>3"]}`, "--resource-label-selector that no policy can express"},
+		"by a label too odd": {`{"resourceSelectors": ["tier>3"]}`, "--resource-label-selector cannot be converted"},
 		"by kind":            {`{"resourcesToIgnore": ["configMaps"]}`, "sourceKinds: [Secret]"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -40,7 +40,7 @@ func TestARecentRestartByOthersNamesRedirect(t *testing.T) {
 }
 
 func TestAReloadingSidecarPointsToTheIgnoreLabel(t *testing.T) {
-	const hint = "; if no other workload needs them, run: kubectl label configmap/rules -n shop kick.dev/ignore=true"
+	const hint = "; if no other workload needs these restarts, run: kubectl label configmap/rules -n shop kick.dev/ignore=true"
 	rules := corev1.LocalObjectReference{Name: "rules"}
 	image := func(name string) func(*appsv1.DeploymentSpec) {
 		return func(s *appsv1.DeploymentSpec) { s.Template.Spec.Containers[1].Image = name }

@@ -75,8 +75,8 @@ func (i *inventory) remarks() []string {
 		notes = append(notes, policy.SecretsNotFollowed+": changes to Secrets restart nothing, and this check uses their timestamps")
 	}
 	if i.csiPods > 0 {
-		notes = append(notes, "The CSI volumes of "+words.Count(i.csiPods, "Pod",
-			"Pods")+" are not checked: to check them, run kubectl kick explain on the workloads")
+		notes = append(notes, "The CSI volumes of "+words.Count(i.csiPods, "Pod", "Pods")+" are not checked: "+
+			"to check them, run kubectl kick explain on the workloads")
 	}
 	return notes
 }

@@ -59,7 +59,7 @@ func TestWhatWouldRestartThePodsOfEachKindAndPolicy(t *testing.T) {
 		summary, next string
 	}{
 		"OnDelete":                       {[]edit{managed, onDelete}, "nothing: its update strategy is OnDelete", "delete the Pods of statefulset/web"},
-		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: the Pods are below its partition", "lower the partition"},
+		"a partition after its restart":  {[]edit{managed, restartedByKick, scheduled(100), partitioned}, "nothing: its rolling update partition excludes the old Pods", "lower the partition"},
 		"a Rollout that no policy lists": {[]edit{managed, asRollout}, "nothing: KICK does not manage it", "kubectl argo rollouts restart web -n shop"},
 		"a managed Rollout":              {[]edit{managed, asRollout, followsRollouts}, "KICK", "kubectl kick wait secret/db"},
 		"behind a workloadRef":           {[]edit{managed, behindWorkloadRef}, "nothing: a restart would start a release of rollout/front", "delete the Pods of deployment/web"},

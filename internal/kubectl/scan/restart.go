@@ -46,10 +46,10 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 		return Restart{Summary: "a Pod is still terminating after its grace period",
 			Remedy: "check the node and the finalizers of pod/" + pods[0].Name}
 	case leaving:
-		return Restart{Automatic: true, Summary: "the old Pods to terminate"}
+		return Restart{Automatic: true, Summary: "the termination of its old Pods"}
 	case u.history.Missing:
-		return Restart{Summary: "the " + string(u.reference.Kind) + " is missing", Remedy: fmt.Sprintf("restore %s, or remove it from %s",
-			u.reference.Entry(), o)}
+		return Restart{Summary: "the " + string(u.reference.Kind) + " is missing",
+			Remedy: fmt.Sprintf("restore %s, or remove it from %s", u.reference.Entry(), o)}
 	case o.workload == nil:
 		return o.otherRestart()
 	case o.runsAs != "":
@@ -98,7 +98,8 @@ func (u *use) restartByKick(target string) Restart {
 	case o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled):
 		return Restart{Summary: "KICK's restart is stalled (" + o.request.Status.Ready().Reason + ")", Remedy: explain}
 	case len(u.review.Lacked) == 0 && u.reference.Exceeds(deps.Find(o.references, u.reference.Source)):
-		return Restart{Summary: "the current Pod template no longer reads the changed keys", Remedy: "finish the rollout of " + o.String()}
+		return Restart{Summary: "KICK only tracks the keys that the current Pod template reads",
+			Remedy: "finish the rollout of " + o.String()}
 	case o.request != nil && !o.request.Status.Phase.Terminal():
 		return Restart{Automatic: true, Summary: "KICK (" + cmp.Or(o.request.Status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"}
 	case !u.history.recorded():
@@ -114,7 +115,7 @@ func (o *owner) otherRestart() Restart {
 	switch annotation := restartAnnotations[group+"/"+o.Kind]; {
 	case annotation != "" && len(validation.IsDNS1123Subdomain(o.Name)) == 0:
 		target := fmt.Sprintf("%s.%s/%s -n %s", strings.ToLower(o.Kind), group, o.Name, o.namespace)
-		return Restart{Summary: "its own operator restarts it only on request",
+		return Restart{Summary: "its own operator has to restart it",
 			Remedy: "kubectl annotate --overwrite " + target + " " + annotation}
 	case o.Kind == "Pod":
 		return Restart{Summary: "the Pod has no controller", Remedy: "delete " + o.String() + " and create it again"}

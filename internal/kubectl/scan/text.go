@@ -36,7 +36,7 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 	for _, source := range r.Sources {
 		for n, c := range source.Consumers {
 			if !c.State.Stale() {
-				why := "the result is " + string(c.State) + ", because " + c.Why
+				why := "a workload " + predicates[c.State] + ", because " + c.Why
 				doubts[why] = append(doubts[why], source.Entry()+" in "+source.Namespace)
 				continue
 			}
