@@ -45,7 +45,7 @@ func nameOf(of v1alpha1.Policy) string {
 func checkPolicies(ctx context.Context, e *examination) {
 	unseen := e.watches(metav1.NamespaceAll) && apierrors.IsForbidden(e.Client.List(ctx, &v1alpha1.ClusterKickPolicyList{}))
 	if unseen {
-		e.found(Unseen, e.manager.PolicyReaderRemedy(), "cannot check ClusterKickPolicies: you do not have permission to list them")
+		e.found(Unseen, e.manager.PolicyReaderRemedy(), "cannot check ClusterKickPolicies: you may not list them")
 	}
 	stored, err := e.policies(ctx)
 	if e.failed(err, "the policies of all namespaces") {

@@ -58,7 +58,7 @@ func TestReloaderIsReadAsItRuns(t *testing.T) {
 		"a quoted list":    {installation{image: one, args: args{`--namespace-selector="team:*,stage=live"`}}, "key: team, operator: Exists", ""},
 		"another name":     {installation{image: one, args: args{"--auto-annotation", "acme.com/auto"}}, auto + ": acme.com/auto", ""},
 		"one kind":         {installation{image: one, args: args{"--resources-to-ignore=secrets"}}, "sourceKinds: [ConfigMap]", ""},
-		"an unknown flag":  {installation{image: one, args: args{"--shiny", "private", "--auto-reload-all"}}, "lack them: --shiny.", ""},
+		"an unknown flag":  {installation{image: one, args: args{"--shiny", "private", "--auto-reload-all"}}, "do not include them: --shiny.", ""},
 		"a bad selector":   {installation{image: one, args: args{"--namespace-selector=a b", "--auto-reload-all"}}, all, ""},
 		"a bad name":       {installation{image: one, args: args{"--auto-annotation=a b"}}, "--auto-annotation", "annotations: {"},
 		"the environment":  {installation{image: two, env: everything}, all, ""},
@@ -79,7 +79,7 @@ func TestReloaderIsReadAsItRuns(t *testing.T) {
 		})}, "In, values: [tools]", ""},
 		"published by version 2": {installation{image: two, info: set{"config": `{"autoReloadAll": true, "annotations": {"auto": "acme.com/auto"},
 			"alerting": {"webhookUrl": "private"}}`}}, auto + ": acme.com/auto}, " + all, "does not know"},
-		"an unknown published key": {installation{image: two, info: set{"config": `{"shiny": {"on": true}, "dull": false}`}}, "lack them: shiny.on.", ""},
+		"an unknown published key": {installation{image: two, info: set{"config": `{"shiny": {"on": true}, "dull": false}`}}, "do not include them: shiny.on.", ""},
 		"published, but broken":    {installation{image: two, env: everything, info: set{"config": "{"}}, all, ""},
 		"under another image": {installation{image: "mirror/tool", args: args{"--auto-reload-all"}, info: set{
 			"reloaderOptions": "{}", "deploymentInfo": `{"name": "reloader"}`,

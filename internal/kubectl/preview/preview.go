@@ -117,7 +117,7 @@ func (r Report) WriteText(out io.Writer, now time.Time) error {
 		r.writeCopies(w)
 	}
 	if !r.Offline {
-		w.List("Could not read", r.Unseen)
+		w.List("Not seen", r.Unseen)
 		r.writeWorkloads(w)
 		r.writeTrials(w)
 	}

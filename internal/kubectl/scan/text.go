@@ -127,7 +127,7 @@ func (r *Report) WriteDetails(out io.Writer) error {
 }
 
 func (r *Report) writeEnd(w *text.Writer) error {
-	w.List("Could not read:", r.Unseen)
+	w.List("Not seen:", r.Unseen)
 	w.List("Warnings:", Limited(r.Warnings))
 	w.List("Notes:", slices.Concat(r.Notes, r.Legend()))
 	w.Line("\n%s\nNext: %s", BlindSpots, r.Next)
