@@ -338,7 +338,7 @@ var cases = map[string]struct {
 	}, false, []string{"shop/web, NothingSelected: a typo", "shop/web, WindowOver: an old freeze"}},
 	"a policy elsewhere": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=bank"}
-	}, false, []string{"that it does not watch: shop/web", "watchNamespaces"}},
+	}, false, []string{"that it does not watch: KickPolicy shop/web", "watchNamespaces"}},
 	"a policy at home": {func(_ *testing.T, h *fakeCluster) {
 		get[*appsv1.Deployment](h).Spec.Template.Spec.Containers[0].Args = []string{"--watch-namespaces=shop"}
 		astray := named(&v1alpha1.KickPolicy{}, home, "web")

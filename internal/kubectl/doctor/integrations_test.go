@@ -58,24 +58,24 @@ func TestTheDoctorNamesWhatAnIntegrationLacks(t *testing.T) {
 		says  []string // none for no finding
 	}{
 		"installed, and not asked for": {[]step{argo, csi, denied("patch rollouts")}, false, nil},
-		"all there":                    {[]step{argo, asksRollouts, rolloutIn("shop")}, false, []string{"shop/web: served"}},
+		"all there":                    {[]step{argo, asksRollouts, rolloutIn("shop")}, false, []string{"shop/web: the CRD is installed"}},
 		"no CRD":                       {[]step{asksRollouts}, true, []string{"the CRD rollouts.argoproj.io is not installed", "install Argo Rollouts"}},
-		"no right to patch": {
+		"no permission to patch": {
 			[]step{argo, asksRollouts, denied("patch rollouts")}, true, []string{"patch rollouts.argoproj.io", "argoRollouts.enabled"},
 		},
-		"no right to the statuses": {
+		"no permission for the statuses": {
 			[]step{csi, followsCSI, denied("watch secretproviderclasspodstatuses")}, true, []string{"secretsStoreCSI.enabled"},
 		},
-		"no driver":                {[]step{csi, followsCSI}, false, []string{"the driver's DaemonSet was not found"}},
-		"rotation by default":      {[]step{csi, followsCSI, driver("v1.5.6")}, false, []string{"kube-system/csi) is off", "enableSecretRotation"}},
-		"rotation switched off":    {[]step{csi, followsCSI, driver("v1.5.6", rotates, rotates+"=false")}, false, []string{"is off"}},
-		"rotation by variable":     {[]step{csi, followsCSI, driver("v1.5.6", rotates+"=$(ON)")}, false, []string{`is "$(ON)"`}},
-		"rotation by polling":      {[]step{csi, followsCSI, driver("v1.5.6", rotates)}, false, []string{"is on"}},
-		"rotation by kubelet":      {[]step{csi, followsCSI, driver("v1.6.0", rotates+"=true"), republished}, false, []string{"is on"}},
-		"no republish":             {[]step{csi, followsCSI, driver("v1.6.0@sha256:1", rotates)}, false, []string{"is off", "requiresRepublish"}},
-		"no right to see Rollouts": {[]step{argo, denied("list rollouts")}, true, []string{"workloadRef", "list rollouts"}},
+		"no driver":                     {[]step{csi, followsCSI}, false, []string{"the driver's DaemonSet was not found"}},
+		"rotation by default":           {[]step{csi, followsCSI, driver("v1.5.6")}, false, []string{"kube-system/csi) is off", "enableSecretRotation"}},
+		"rotation switched off":         {[]step{csi, followsCSI, driver("v1.5.6", rotates, rotates+"=false")}, false, []string{"is off"}},
+		"rotation by variable":          {[]step{csi, followsCSI, driver("v1.5.6", rotates+"=$(ON)")}, false, []string{`is "$(ON)"`}},
+		"rotation by polling":           {[]step{csi, followsCSI, driver("v1.5.6", rotates)}, false, []string{"is on"}},
+		"rotation by kubelet":           {[]step{csi, followsCSI, driver("v1.6.0", rotates+"=true"), republished}, false, []string{"is on"}},
+		"no republish":                  {[]step{csi, followsCSI, driver("v1.6.0@sha256:1", rotates)}, false, []string{"is off", "requiresRepublish"}},
+		"no permission to see Rollouts": {[]step{argo, denied("list rollouts")}, true, []string{"workloadRef", "list rollouts"}},
 		"Rollouts out of reach": {
-			[]step{argo, asksRollouts, rolloutIn("shop"), rolloutIn("bank")}, false, []string{"these Rollouts: bank/web ", "discovery.kinds"},
+			[]step{argo, asksRollouts, rolloutIn("shop"), rolloutIn("bank")}, false, []string{"their kind: bank/web ", "discovery.kinds"},
 		},
 		"Argo Rollouts are not Argo CD": {[]step{argo, asksArgoCD}, true, nil},
 	} {

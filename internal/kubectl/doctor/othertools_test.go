@@ -23,8 +23,8 @@ func TestTheDoctorSaysWhenBothToolsRun(t *testing.T) {
 		"Reloader":            {image: reloader, annotation: auto, says: both},
 		"Reloader for all":    {image: reloader, flag: "--auto-reload-all", annotation: "other", says: both},
 		"Wave":                {image: "quay.io/wave-k8s/wave:v0.11.0", annotation: wave, says: both},
-		"in other namespaces": {image: reloader, flag: "--namespaces-to-ignore=shop", annotation: auto, says: "ok .* no workload"},
-		"beside a dry run":    {image: reloader, annotation: auto, dryRun: true, says: "ok .* no workload"},
+		"in other namespaces": {image: reloader, flag: "--namespaces-to-ignore=shop", annotation: auto, says: "ok .* not restart any workload"},
+		"beside a dry run":    {image: reloader, annotation: auto, dryRun: true, says: "ok .* not restart any workload"},
 		"scaled to zero":      {image: reloader, annotation: auto, stopped: true},
 		"another wave":        {image: "example.com/wave", annotation: wave},
 	} {

@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -36,9 +37,9 @@ func (e *examination) policiesIn(ctx context.Context, namespace string) (policie
 	return policies, true
 }
 
-// nameOf puts the namespace before the name of a policy, or the kind if it has no namespace.
+// nameOf names a policy with its kind, and with its namespace if it has one.
 func nameOf(of v1alpha1.Policy) string {
-	return cmp.Or(of.GetNamespace(), of.PolicyKind()) + "/" + of.GetName()
+	return strings.TrimSpace(of.PolicyKind()+" "+of.GetNamespace()) + "/" + of.GetName()
 }
 
 // checkPolicies looks for policies that the user has to fix.

@@ -16,9 +16,9 @@ func TestTheDoctorSaysWhatAClusterPolicyHolds(t *testing.T) {
 		suspend   bool
 		arguments []string
 	}{
-		"is frozen until the end of 2099-01-04 (UTC)":               {},
-		"is suspended, so restarts of the workloads":                {suspend: true},
-		"has no effect: KICK is installed for some namespaces only": {arguments: []string{"--watch-namespaces=shop"}},
+		"is frozen until the end of 2099-01-04 (UTC)":                     {},
+		"is suspended, so restarts of the workloads that it selects wait": {suspend: true},
+		"has no effect: KICK is installed for some namespaces only":       {arguments: []string{"--watch-namespaces=shop"}},
 	} {
 		h, freeze := healthy(t), named(&v1alpha1.ClusterKickPolicy{}, "", "ice")
 		freeze.Spec.Suspend, freeze.Spec.DryRun = tc.suspend, tc.suspend // A suspension holds even in a dry run.

@@ -91,8 +91,8 @@ func (m *Migration) compareReloader(w Workload) {
 	}
 	m.sayIf(r.on("reload-on-delete"), w, deletions)
 	m.sayIf(!r.on("reload-on-create"), w,
-		"KICK also restarts when a Secret or ConfigMap is created, such as an optional Secret that is added later. "+
-			"To exclude a Secret or ConfigMap, label it kick.dev/ignore=true.")
+		"KICK also restarts when a Secret or ConfigMap is created, such as an optional Secret. "+
+			"To exclude one, label it kick.dev/ignore=true.")
 	_, pauses := r.pause(w)
 	m.sayIf(pauses && m.honors, w,
 		"KICK ignores Reloader's pause-period annotation, and restarts sooner. To keep the delay, select these "+
@@ -174,16 +174,14 @@ var always = []string{
 		"workload, and waits for running rollouts, Helm upgrades and PodDisruptionBudgets (see kubectl explain kickpolicy.spec.restart). " +
 		"It restarts at most 50 workloads at a time " +
 		"(chart value maxConcurrentRestarts).",
-	"KICK always restarts by setting the annotation kubectl.kubernetes.io/restartedAt, regardless of Reloader's --reload-strategy. " +
-		"Configure your GitOps tool to ignore that annotation. " +
-		"Removing the old tool's environment variables or annotations from a Pod template restarts the Pods once.",
-	"While both tools run, a change may restart a workload twice. Set restart.quietPeriod: 30s until you uninstall the old tool.",
+	"KICK sets the annotation kubectl.kubernetes.io/restartedAt for any --reload-strategy: let your GitOps tool ignore it. " +
+		"Removing the old tool's variables or annotations from a Pod template restarts the Pods once.",
+	"While both tools run, a change may restart a workload twice. Set restart.quietPeriod: 30s during that time.",
 }
 
 // notification is printed as a comment, because it needs a namespace and a Secret.
 const notification = `# To replace Reloader's alerts (ALERT_ON_RELOAD), set the chart values notifications.allowedHosts and
-# clusterName. In each namespace, store the URL in a Secret team-chat (key url, label kick.dev/notification=true),
-# and apply:
+# clusterName. Per namespace, put the URL in a Secret team-chat (key url, label kick.dev/notification=true) and apply:
 #   apiVersion: kick.dev/v1alpha1
 #   kind: KickNotification
 #   metadata: {name: team-chat}

@@ -66,8 +66,8 @@ func TestEachDifferenceNamesOnlyTheWorkloadsThatItConcerns(t *testing.T) {
 		text        string
 		said        bool
 	}{
-		"one replica":                {one, "--is-Argo-Rollouts=true", web(on, rollout(1, false)), "rollout/web: downtime", true},
-		"two replicas":               {one, "--is-Argo-Rollouts=true", web(on, rollout(2, false)), "downtime at", false},
+		"one replica":                {one, "--is-Argo-Rollouts=true", web(on, rollout(1, false)), "rollout/web: each restart causes downtime", true},
+		"two replicas":               {one, "--is-Argo-Rollouts=true", web(on, rollout(2, false)), "each restart causes downtime", false},
 		"steps":                      {one, "--is-Argo-Rollouts=true", web(on, rollout(2, true)), "rollout/web: Reloader sends a change through", true},
 		"steps that Reloader skips":  {one, "--is-Argo-Rollouts=true", web(set{auto: "true", strategy: "restart"}, rollout(2, true)), "canary steps", false},
 		"Rollouts by the flag alone": {one, "--is-Argo-Rollouts=true", web(nil), "DaemonSet, Rollout]", true},
@@ -153,7 +153,7 @@ func TestEveryRolloutWithDowntimeOrStepsIsNamed(t *testing.T) {
 		c.Workloads = append(c.Workloads, workload("", fmt.Sprint("web-", i), set{auto: "true"}, rollout(1, true)))
 	}
 	printed := says(yamlOf(t, migrate.Honoring(c)))
-	if !strings.Contains(printed, "web-7: downtime") || !strings.Contains(printed, "web-7: Reloader sends") {
+	if !strings.Contains(printed, "web-7: each restart causes downtime") || !strings.Contains(printed, "web-7: Reloader sends") {
 		t.Error(printed)
 	}
 }

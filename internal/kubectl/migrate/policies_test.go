@@ -109,7 +109,7 @@ func TestAPolicyThatExistsIsNotReplacedByAnother(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			existing := stored(tc.edit)
 			printed := written(t, migrate.Cluster{Workloads: []migrate.Workload{web}, Policies: []v1alpha1.Policy{&existing}})
-			if !strings.Contains(printed, "name: "+tc.want+"\n") || strings.Contains(printed, "exist already") == (name == "the same") {
+			if !strings.Contains(printed, "name: "+tc.want+"\n") || strings.Contains(printed, "already exist") == (name == "the same") {
 				t.Errorf("want the name %s, and a remark on any other policy:\n%s", tc.want, printed)
 			}
 		})

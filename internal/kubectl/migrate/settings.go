@@ -204,7 +204,7 @@ func (r *Reloader) settled() Reloader {
 	}
 	r.namespaces, r.sources = r.selector("namespace-selector"), r.selector("resource-label-selector")
 	if len(r.unknown) > 0 {
-		r.note("has settings that kubectl kick migrate does not know, so the policies do not include them: %s.", strings.Join(r.unknown,
+		r.note("has settings that migrate does not know, so the policies do not include them: %s.", strings.Join(r.unknown,
 			", "))
 	}
 	return *r

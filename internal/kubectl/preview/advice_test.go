@@ -50,11 +50,11 @@ func TestAReloadingSidecarPointsToTheIgnoreLabel(t *testing.T) {
 		standing explain.Standing
 		want     string
 	}{
-		"Prometheus's":      {image("quay.io/prometheus-operator/prometheus-config-reloader:v1"), explain.Counts, "needless" + hint},
-		"k8s-sidecar":       {image("kiwigrid/k8s-sidecar"), explain.Counts, "needless" + hint},
+		"Prometheus's":      {image("quay.io/prometheus-operator/prometheus-config-reloader:v1"), explain.Counts, "unnecessary" + hint},
+		"k8s-sidecar":       {image("kiwigrid/k8s-sidecar"), explain.Counts, "unnecessary" + hint},
 		"another sidecar":   {image("cache-preloader"), explain.Counts, ""},
 		"an ignored source": {image("configmap-reload"), explain.Ignored, ""},
-		"Recreate":          {func(s *appsv1.DeploymentSpec) { s.Strategy.Type = "Recreate" }, explain.Counts, "an outage" + hint},
+		"Recreate":          {func(s *appsv1.DeploymentSpec) { s.Strategy.Type = "Recreate" }, explain.Counts, "causes downtime" + hint},
 		"not mounted there": {func(s *appsv1.DeploymentSpec) { s.Template.Spec.Containers[1].VolumeMounts = nil }, explain.Counts, ""},
 		"also in the environment": {func(s *appsv1.DeploymentSpec) {
 			s.Template.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: rules}}}

@@ -134,7 +134,7 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 			"kubectl annotate --overwrite strimzipodset.core.strimzi.io/kafka -n shop strimzi.io/manual-rolling-update=true"},
 		"CloudNativePG": {[]edit{ownedBy("postgresql.cnpg.io/v1", "Cluster", "pg")}, "nothing: its own operator has to restart it",
 			`kubectl annotate --overwrite cluster.postgresql.cnpg.io/pg -n shop kubectl.kubernetes.io/restartedAt="$(date -u +%FT%TZ)"`},
-		"a name that is not fit for a command": {[]edit{ownedBy("postgresql.cnpg.io/v1", "Cluster", "a b")}, "nothing: KICK does not restart this kind",
+		"a name that is not fit for a command": {[]edit{ownedBy("postgresql.cnpg.io/v1", "Cluster", "a b")}, "nothing: KICK does not restart this kind of workload",
 			"restart cluster/a b through its own controller, or delete its Pods"},
 	} {
 		report := newScene(tc.edits...).check()
