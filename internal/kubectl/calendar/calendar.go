@@ -110,15 +110,15 @@ func outlook(s schedule.Schedule, now time.Time) string {
 		}
 		state, from = "The schedule is open now, and closes "+when(closing)+".", closing
 	case freeze != "":
-		state = "Restarts are " + freeze + "."
+		state = "The schedule is " + freeze + "."
 	case s.Denied().Open(now):
-		state = "Restarts are frozen now by a Deny window."
+		state = "The schedule is frozen now by a Deny window."
 	}
 	switch opening := s.NextOpening(from); {
 	case opening.Found:
-		return state + " The next window opens " + when(opening.At) + "."
+		return state + " It opens next " + when(opening.At) + "."
 	case opening.Never:
-		return state + " No window opens in the next 366 days."
+		return state + " It does not open in the next 366 days."
 	default: // The search ran out of effort.
 		return state
 	}
@@ -137,7 +137,7 @@ func zoneOf(s schedule.Schedule) *time.Location {
 
 func windowText(w v1alpha1.Window) string {
 	if w.Cron != "" {
-		return fmt.Sprintf("%s from %q for %s (%s)", w.Kind, w.Cron, w.Duration, cmp.Or(w.TimeZone, "UTC"))
+		return fmt.Sprintf("%s for %s, starting at cron %q (%s)", w.Kind, w.Duration, w.Cron, cmp.Or(w.TimeZone, "UTC"))
 	}
 	alone, faults := schedule.Parse([]v1alpha1.Window{w}, nil)
 	if len(faults) > 0 {
@@ -152,12 +152,12 @@ func notes(of v1alpha1.Policy, parsed policy.Policy, c Calendar) []string {
 	case parsed.Schedule.Invalid():
 		notes = append(notes, "the schedule is invalid, so it never opens and restarts wait; the policy's status shows the error")
 	case len(of.Terms().Schedule.Windows) == 0:
-		notes = append(notes, "the policy has no windows, so restarts may run at any time")
+		notes = append(notes, "the policy has no windows, so its schedule is always open")
 	case len(c.Openings) == 0 && c.All:
-		notes = append(notes, "no window opens in the "+words.Count(len(c.Days), "day", "days")+" shown")
+		notes = append(notes, "the schedule does not open in the "+words.Count(len(c.Days), "day", "days")+" shown")
 	}
 	if of.Terms().Suspend {
-		notes = append(notes, "the policy is suspended, so restarts wait even while a window is open")
+		notes = append(notes, "the policy is suspended, so restarts wait even while the schedule is open")
 	}
 	if of.Terms().DryRun {
 		notes = append(notes, "the policy is in dry-run mode, so it restarts nothing")

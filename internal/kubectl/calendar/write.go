@@ -60,7 +60,7 @@ func (c Calendar) WriteText(out io.Writer) error {
 	}
 	w.Line("\n█ open, ▒ partly open, · closed%s; each cell is 30 minutes. The current time is %s.", frozen, c.Now.Format(time.RFC3339))
 	if len(c.Openings) > 0 && len(c.Windows) > 0 {
-		w.Line("\nOpen windows")
+		w.Line("\nRestarts may run")
 		w.Table(func(row func(cells ...string)) {
 			for _, span := range c.Openings {
 				from, to := span.From.In(c.Zone), span.To.In(c.Zone)

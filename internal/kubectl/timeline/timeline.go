@@ -139,7 +139,7 @@ func (l *Lane) addEvents(events []corev1.Event, now time.Time) {
 
 // rollingSince is a rollout that has not ended.
 func rollingSince(from, now time.Time) Item {
-	return Item{Kind: Rollout, From: from, To: &now, Going: true, Text: "the Pods are being replaced"}
+	return Item{Kind: Rollout, From: from, To: &now, Going: true, Text: "replacing the Pods"}
 }
 
 // addStatus adds the items that the request shows and the events lack.
@@ -223,7 +223,7 @@ func (l *Lane) restart(status *v1alpha1.KickRequestStatus, current *v1alpha1.Rol
 		stamp.Text += " after a wait (" + current.WaitedFor + ")"
 	}
 	l.Items = append(l.Items, stamp)
-	rollout := Item{Kind: Rollout, From: at, Text: "the Pods were being replaced"}
+	rollout := Item{Kind: Rollout, From: at, Text: "replacing the Pods"}
 	switch {
 	case current.ReplacedAt != nil:
 		rollout.To = &current.ReplacedAt.Time
