@@ -44,8 +44,11 @@ const RestartedAtAnnotation = "kubectl.kubernetes.io/restartedAt"
 // CanaryLabel with the value "true" makes a workload restart first, if its policy uses canaries.
 const CanaryLabel = "kick.dev/canary"
 
-// ProgressLease is the Lease in KICK's namespace whose ProgressAnnotation says how many background checks are done, as "10 of 40".
-const ProgressLease, ProgressAnnotation = "kick-progress", "kick.dev/progress"
+// ProgressLease is the name of the Lease in KICK's namespace that has the ProgressAnnotation.
+const ProgressLease = "kick-progress"
+
+// ProgressAnnotation reports how many background checks are done, such as "10 of 40".
+const ProgressAnnotation = "kick.dev/progress"
 
 // FieldManager is the name under which KICK writes to workloads. It must not begin with "kubectl", because Flux
 // removes fields of such managers when it applies.
