@@ -42,7 +42,7 @@ func (c *Controllers) reportProgress(ctx context.Context, ticks <-chan time.Time
 			WithAnnotations(map[string]string{v1alpha1.ProgressAnnotation: fmt.Sprintf("%d of %d", done, done+waiting)}).
 			WithSpec(coordinationv1.LeaseSpec().WithRenewTime(metav1.NewMicroTime(c.restarts.Clock.Now())))
 		if err := c.restarts.Client.Apply(ctx, lease, client.FieldOwner(v1alpha1.FieldManager), client.ForceOwnership); err != nil {
-			log.Error(err, "store the progress for kubectl kick doctor")
+			log.Error(err, "cannot store the progress for kubectl kick doctor")
 		}
 	}
 }

@@ -135,7 +135,7 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	budgets := budget.NewWatch(optionalKinds, options.WatchNamespaces)
 	metadataClient, err := metadata.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
-		return fmt.Errorf("set up the client for Pods that shut down: %w", err)
+		return fmt.Errorf("set up the client for terminating Pods: %w", err)
 	}
 	departures := departure.NewWatcher(metadataClient, clock.RealClock{})
 	mounts := csi.NewCache(optionalKinds, options.WatchNamespaces, options.Clock.Now)

@@ -139,9 +139,9 @@ func (c *Controller) keepKey(ctx context.Context, metadata *metav1.PartialObject
 	case err != nil:
 		return err
 	case fate == ledger.KeyRestored:
-		ctrl.LoggerFrom(ctx).Info("the Secret of the fingerprint key was deleted and is restored")
+		ctrl.LoggerFrom(ctx).Info("the Secret with the fingerprint key was deleted; KICK has restored it")
 	case fate == ledger.KeyReplaced:
-		ctrl.LoggerFrom(ctx).Info("the fingerprint key was replaced; every source is taken anew, without restarts")
+		ctrl.LoggerFrom(ctx).Info("the fingerprint key was replaced; KICK fingerprints every Secret and ConfigMap again, without restarts")
 		c.wakeRecorded(ctx)
 	}
 	return nil

@@ -37,7 +37,7 @@ func RetryRaces[K comparable](pass reconcile.TypedFunc[K]) reconcile.TypedFunc[K
 			return result, err
 		}
 		pause := pauses.When(key)
-		ctrl.LoggerFrom(ctx).V(1).Info("deciding again", "after", pause.String(), "because", err.Error())
+		ctrl.LoggerFrom(ctx).V(1).Info("retrying the reconcile", "after", pause.String(), "because", err.Error())
 		return ctrl.Result{RequeueAfter: pause}, nil
 	}
 }

@@ -85,7 +85,8 @@ func (r Rule[K]) Handler() handler.TypedFuncs[client.Object, K] {
 func (r Rule[K]) add(ctx context.Context, object client.Object, q Queue[K], options priorityqueue.AddOpts) {
 	keys, err := r.Keys(ctx, object)
 	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "find the keys that an object concerns", "object", client.ObjectKeyFromObject(object).String())
+		ctrl.LoggerFrom(ctx).Error(err, "cannot find what to reconcile for a changed object", "object",
+			client.ObjectKeyFromObject(object).String())
 	}
 	add(q, options, keys)
 }

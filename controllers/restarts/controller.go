@@ -297,7 +297,8 @@ func (p *pass) stamp(ctx context.Context, saved *v1alpha1.KickRequest, step requ
 		p.gathering.Restarted(step.Stamp, now)
 		return p.advance(ctx, saved)
 	case refused(err):
-		p.attempts.denied = assess.Denial{Stamp: step.Stamp, Message: err.Error(), Until: p.Clock.Now().Add(denialPause)}
+		message := "the restart was rejected, and KICK retries it every minute: " + err.Error()
+		p.attempts.denied = assess.Denial{Stamp: step.Stamp, Message: message, Until: p.Clock.Now().Add(denialPause)}
 		p.Metrics.Restarted(target.Key.Kind, report.OutcomeDenied)
 		return ctrl.Result{RequeueAfter: time.Millisecond}, nil
 	default:

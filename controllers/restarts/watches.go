@@ -139,7 +139,7 @@ func (c *Controller) andPrimaries(ctx context.Context, targets ...workload.Key) 
 func (c *Controller) WakeOwned(ctx context.Context, listed []workload.Key) {
 	keys, err := c.andPrimaries(ctx, listed...)
 	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "find the Flagger primaries of an owner's workloads")
+		ctrl.LoggerFrom(ctx).Error(err, "cannot find the Flagger primaries of an owner's workloads")
 	}
 	c.Wake(keys...)
 }
@@ -222,7 +222,7 @@ func awaitsOwner(object client.Object) bool {
 func (c *Controller) WakeWaitingForOwners(ctx context.Context) {
 	var list v1alpha1.KickRequestList
 	if err := c.Client.List(ctx, &list); err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "list the requests that wait for their owners")
+		ctrl.LoggerFrom(ctx).Error(err, "cannot list the KickRequests that wait for Argo CD or Flux")
 	}
 	for i := range list.Items {
 		if awaitsOwner(&list.Items[i]) {
@@ -245,7 +245,7 @@ func (c *Controller) concerned(ctx context.Context, key source.Key) ([]workload.
 func (c *Controller) WakeConsumers(ctx context.Context, key source.Key) {
 	keys, err := c.concerned(ctx, key)
 	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "find the consumers of a source", "source", key.String())
+		ctrl.LoggerFrom(ctx).Error(err, "cannot find the workloads that use a Secret or ConfigMap", "source", key.String())
 	}
 	c.Wake(keys...)
 }
@@ -254,7 +254,7 @@ func (c *Controller) WakeConsumers(ctx context.Context, key source.Key) {
 func (c *Controller) WakeUnder(namespace string, budget disruption.Budget) {
 	workloads, err := c.workloads.InNamespace(context.Background(), namespace)
 	if err != nil {
-		ctrl.Log.Error(err, "find the workloads under a PodDisruptionBudget", "namespace", namespace, "budget", budget.Name)
+		ctrl.Log.Error(err, "cannot find the workloads under a PodDisruptionBudget", "namespace", namespace, "budget", budget.Name)
 	}
 	for _, w := range workloads {
 		if budget.Selector.Matches(w.PodLabels()) {

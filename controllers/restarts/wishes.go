@@ -25,7 +25,7 @@ func (c *Controller) takeWish(ctx context.Context, target *workload.Workload, pr
 	}
 	switch carried := wish.In(annotations); {
 	case !carried.Genuine(c.Ledger.Key().Secret, target.UID()):
-		ctrl.LoggerFrom(ctx).Info("ignoring a restart that admission has not signed", "annotation", wish.Annotation)
+		ctrl.LoggerFrom(ctx).Info("ignoring a redirected restart that KICK's webhook did not sign", "annotation", wish.Annotation)
 	case carried.Expired(c.Clock.Now()):
 		ctrl.LoggerFrom(ctx).Info("ignoring a redirected restart that is more than a day old", "by", carried.By, "at", carried.At)
 	case present == nil || !carried.TakenBy(present):
@@ -36,7 +36,7 @@ func (c *Controller) takeWish(ctx context.Context, target *workload.Workload, pr
 	}
 	err = c.removeWish(ctx, target)
 	if err != nil && refused(err) { // A refusal can last, and must not hold up the request.
-		ctrl.LoggerFrom(ctx).Error(err, "the annotation stays on the workload")
+		ctrl.LoggerFrom(ctx).Error(err, "cannot remove the annotation of a redirected restart from the workload")
 		return moving, nil
 	}
 	return true, err

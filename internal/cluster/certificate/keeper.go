@@ -60,7 +60,7 @@ func (k *Keeper) Serve(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if served := k.served.Load(); served != nil {
 		return served, nil
 	}
-	return nil, errors.New("there is no certificate yet")
+	return nil, errors.New("the webhook certificate has not been issued yet")
 }
 
 // Expiry returns when the served certificate expires.
@@ -91,7 +91,7 @@ func (*Keeper) NeedLeaderElection() bool { return false }
 func (k *Keeper) Start(ctx context.Context) error {
 	wait.UntilWithContext(ctx, func(ctx context.Context) {
 		if err := retry.OnError(retry.DefaultBackoff, lostRace, func() error { return k.pass(ctx) }); err != nil && ctx.Err() == nil {
-			k.Log.Error(err, "cannot keep the certificate of the webhooks")
+			k.Log.Error(err, "cannot issue or renew the webhook certificate")
 		}
 	}, pause)
 	return nil
@@ -105,7 +105,7 @@ func (k *Keeper) pass(ctx context.Context) error {
 	defer cancel()
 	stored, err := k.stored(ctx)
 	if err != nil {
-		return fmt.Errorf("keep the certificate in Secret %s: %w", k.Secret, err)
+		return fmt.Errorf("maintain the webhook certificate in Secret %s: %w", k.Secret, err)
 	}
 	k.served.CompareAndSwap(nil, &stored)
 	// Readiness looks at the validating registration, so that one comes last.

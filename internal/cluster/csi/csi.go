@@ -95,7 +95,7 @@ func (r Reader) In(ctx context.Context, namespace string) (report csi.Report, er
 	list.SetGroupVersionKind(api.WithKind("SecretProviderClassPodStatusList"))
 	switch err := r.Client.List(ctx, &list, client.InNamespace(namespace)); {
 	case apierrors.IsForbidden(err):
-		report.Unreadable = fmt.Sprintf("you may not list %s", resource.GroupResource())
+		report.Unreadable = fmt.Sprintf("you do not have permission to list %s", resource.GroupResource())
 	case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
 		report.Unreadable = fmt.Sprintf("the API server does not serve %s", resource.GroupResource())
 	case err != nil:

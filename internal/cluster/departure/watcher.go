@@ -62,7 +62,7 @@ func (w *Watcher) sawEnd(ctx context.Context, pod types.NamespacedName, version 
 	options := metav1.ListOptions{FieldSelector: unfinished.String(), ResourceVersion: version}
 	stream, err := w.pods.Namespace(pod.Namespace).Watch(ctx, options)
 	if err != nil {
-		log.FromContext(ctx).V(1).Info("cannot watch a Pod that shuts down", "pod", pod.Name, "error", err.Error())
+		log.FromContext(ctx).V(1).Info("cannot watch a terminating Pod", "pod", pod.Name, "error", err.Error())
 		return false
 	}
 	defer stream.Stop()

@@ -35,7 +35,7 @@ type book struct {
 }
 
 // errMoved means that a change is based on an outdated record, because another replica has written the ledger since.
-var errMoved = errors.New("the record was replaced while the change was decided")
+var errMoved = errors.New("the record was replaced while KICK processed the change")
 
 // change replaces the record before with the record after. For a new source before is nil, and for a removed source after is nil.
 type change struct {

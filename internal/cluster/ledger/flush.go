@@ -43,7 +43,7 @@ func (f *Flusher) Schedule() {
 func (f *Flusher) Start(ctx context.Context) error {
 	for f.gather(ctx) {
 		if err := f.ledger.Flush(ctx); err != nil {
-			ctrl.LoggerFrom(ctx).Error(err, "flush the ledger; will be tried again")
+			ctrl.LoggerFrom(ctx).Error(err, "cannot write the ledger (KICK's record of changes); will retry")
 			f.Schedule()
 		}
 	}

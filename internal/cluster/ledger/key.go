@@ -80,7 +80,7 @@ func (s *Store) readKey(ctx context.Context) (key fingerprint.Key, version strin
 	}
 	stored := secret.Data[keySecretKey]
 	if len(stored) != fingerprint.KeySize {
-		return key, "", fmt.Errorf("the Secret %s/%s must hold %d bytes of %q; delete it, and KICK stores a valid key",
+		return key, "", fmt.Errorf("the Secret %s/%s must hold %d bytes in its key %q; delete the Secret, and KICK creates a valid one",
 			s.namespace, KeySecret, fingerprint.KeySize, keySecretKey)
 	}
 	return fingerprint.NewKey(stored), secret.ResourceVersion, nil

@@ -69,7 +69,7 @@ func (s *shard) adopt(ctx context.Context, object *v1alpha1.KickLedger) {
 		s.records[source] = record
 	}
 	if unreadable > 0 {
-		log.FromContext(ctx).Info("records of a ledger cannot be read; their sources get a new baseline",
+		log.FromContext(ctx).Info("cannot read some ledger records; KICK treats their Secrets and ConfigMaps as read for the first time",
 			"ledger", object.Name, "records", unreadable)
 	}
 }

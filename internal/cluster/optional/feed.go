@@ -43,7 +43,7 @@ func (f *feed) run(ctx context.Context) {
 			f.watch.update(ctx, func() { f.watch.asked = true })
 			f.watch.watcher.Nudge()
 		default:
-			ctrl.LoggerFrom(ctx).Error(err, "list or watch; will retry", "resource", name)
+			ctrl.LoggerFrom(ctx).Error(err, "cannot list or watch a resource; will retry", "resource", name)
 		}
 		if time.Since(began) > discoveryPeriod {
 			pause = firstRetry

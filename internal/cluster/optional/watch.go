@@ -77,7 +77,7 @@ func (w *Watch) availability() Availability {
 	name := w.kind.Resource.GroupResource().String()
 	switch {
 	case slices.ContainsFunc(w.feeds, func(f *feed) bool { return f.refusal != nil }):
-		return Availability{Forbidden, "KICK may not list or watch " + name}
+		return Availability{Forbidden, "KICK does not have permission to list or watch " + name}
 	case slices.ContainsFunc(w.feeds, func(f *feed) bool { return !f.listed || !f.watched }):
 		return Availability{Pending, name + " are being listed"}
 	case len(w.feeds) > 0:
@@ -152,7 +152,7 @@ func (w *Watch) update(ctx context.Context, change func()) {
 	case Readable:
 		log.Info("watching")
 	case Absent, Forbidden:
-		log.Info("not watching", "reason", after.Message)
+		log.Info("not watching an optional resource", "reason", after.Message)
 	case Pending:
 	}
 	if w.kind.Turned != nil {

@@ -66,11 +66,11 @@ type Watcher struct {
 func New(config *rest.Config, connections *http.Client) (*Watcher, error) {
 	objects, err := dynamic.NewForConfigAndClient(config, connections)
 	if err != nil {
-		return nil, fmt.Errorf("make a client of optional kinds: %w", err)
+		return nil, fmt.Errorf("create a client for optional resources: %w", err)
 	}
 	kinds, err := discovery.NewDiscoveryClientForConfigAndClient(config, connections)
 	if err != nil {
-		return nil, fmt.Errorf("make a client of the API server's kinds: %w", err)
+		return nil, fmt.Errorf("create a discovery client: %w", err)
 	}
 	return NewWithClients(objects, kinds), nil
 }
@@ -102,7 +102,7 @@ func (w *Watcher) Start(ctx context.Context) error {
 	ctx = ctrl.LoggerInto(ctx, ctrl.LoggerFrom(ctx).WithName("optional"))
 	for {
 		if err := w.Discover(ctx); err != nil {
-			ctrl.LoggerFrom(ctx).Error(err, "discover optional kinds; will retry")
+			ctrl.LoggerFrom(ctx).Error(err, "cannot discover optional resources; will retry")
 		}
 		if !wait(ctx, discoveryPause, nil) || !wait(ctx, discoveryPeriod, w.nudges) {
 			return nil
@@ -151,7 +151,7 @@ func (w *Watcher) served(resource schema.GroupVersionResource) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("ask for the kinds of %s: %w", version, err)
+		return false, fmt.Errorf("discover the resources of %s: %w", version, err)
 	}
 	return slices.ContainsFunc(list.APIResources, func(served metav1.APIResource) bool { return served.Name == resource.Resource }), nil
 }

@@ -59,11 +59,11 @@ type Reader struct {
 func New(config *rest.Config, transport *http.Client, options Options) (*Reader, error) {
 	client, err := dynamic.NewForConfigAndClient(config, transport)
 	if err != nil {
-		return nil, fmt.Errorf("make a client of GitOps objects: %w", err)
+		return nil, fmt.Errorf("create a client for GitOps objects: %w", err)
 	}
 	kinds, err := discovery.NewDiscoveryClientForConfigAndClient(config, transport)
 	if err != nil {
-		return nil, fmt.Errorf("make a client of the API server's kinds: %w", err)
+		return nil, fmt.Errorf("create a discovery client: %w", err)
 	}
 	return newReader(client, kinds, options), nil
 }

@@ -125,11 +125,11 @@ func disownPatch(entries []metav1.ManagedFieldsEntry) ([]byte, error) {
 	}
 	owned := fieldpath.NewSet()
 	if err := owned.FromJSON(strings.NewReader(entries[index].FieldsV1.GetRawString())); err != nil {
-		return nil, fmt.Errorf("read the fields of KICK: %w", err)
+		return nil, fmt.Errorf("read KICK's managedFields: %w", err)
 	}
 	rest, err := owned.Difference(fieldpath.NewSet(ManagedPath(RestartedAt.Path()))).ToJSON()
 	if err != nil {
-		return nil, fmt.Errorf("encode the fields of KICK: %w", err)
+		return nil, fmt.Errorf("encode KICK's managedFields: %w", err)
 	}
 	entry := fmt.Sprintf("/metadata/managedFields/%d", index)
 	return json.Marshal([]operation{

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrRolloutsUnseen means that Rollouts may exist, and may not be listed.
-var ErrRolloutsUnseen = errors.New("the right to list rollouts.argoproj.io is missing")
+var ErrRolloutsUnseen = errors.New("the permission to list rollouts.argoproj.io is missing")
 
 // Rollouts serves the Rollouts of Argo Rollouts. A cluster without their CRD has none.
 type Rollouts interface {

@@ -18,7 +18,7 @@ import (
 )
 
 // ErrMoved means that the workload changed after it was judged, so nothing was written.
-var ErrMoved = errors.New("the workload changed since it was judged")
+var ErrMoved = errors.New("the workload changed after KICK checked it")
 
 // ErrDropped says that the API server accepted the stamp and stored the workload without it.
 var ErrDropped = errors.New("the API server stored the workload without the annotation " + v1alpha1.RestartedAtAnnotation +
@@ -58,19 +58,20 @@ func (c *Client) TakeBack(ctx context.Context, judged *Workload) error {
 func (c *Client) patch(ctx context.Context, judged *Workload, value, record string) error {
 	patch, err := stampPatch(judged, value, record)
 	if err != nil {
-		return fmt.Errorf("encode the stamp of workload %s: %w", judged.Key, err)
+		return fmt.Errorf("encode the restart patch for workload %s: %w", judged.Key, err)
 	}
 	object := judged.Blank()
 	err = c.Writer.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(v1alpha1.FieldManager))
 	if err != nil {
-		return fmt.Errorf("stamp workload %s: %w", judged.Key, err)
+		return fmt.Errorf("patch workload %s: %w", judged.Key, err)
 	}
 	stored, ok := Of(object)
 	if !ok || stored.Stamp() != value {
 		return ErrDropped
 	}
 	if err := c.disown(ctx, stored); err != nil { // The restart has begun all the same.
-		logr.FromContextOrDiscard(ctx).Error(err, "KICK still owns the stamp, so a server-side apply of another value needs force")
+		logr.FromContextOrDiscard(ctx).Error(err, "KICK still owns the restartedAt annotation, so a server-side apply of another value "+
+			"needs --force-conflicts")
 	}
 	return nil
 }

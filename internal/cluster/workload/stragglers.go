@@ -29,10 +29,10 @@ func (i *Inspection) down(ctx context.Context, names []string) (down map[string]
 	down = map[string]bool{}
 	for _, name := range names {
 		if i.namespaced {
-			return nil, "KICK works in some namespaces only", nil
+			return nil, "KICK is limited to some namespaces and does not read nodes", nil
 		}
 		if down[name], err = i.isDown(ctx, name); apierrors.IsForbidden(err) {
-			return nil, "the right to get nodes is missing", nil
+			return nil, "the permission to get nodes is missing", nil
 		}
 		if err != nil {
 			return nil, "", err

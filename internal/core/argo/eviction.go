@@ -28,7 +28,7 @@ func (e *Eviction) Blocked() string {
 	case e == nil:
 		return ""
 	case e.Rollout.condition("InvalidSpec").Status == metav1.ConditionTrue:
-		return "the controller of Argo Rollouts restarts nothing while the Rollout has the condition InvalidSpec; correct its spec"
+		return "Argo Rollouts does not restart Pods while the Rollout has the condition InvalidSpec; fix the Rollout's spec"
 	case e.Rollout.Observed() < e.Rollout.Generation:
 		return cmp.Or(e.Stalled(), unobserved)
 	default:
@@ -50,8 +50,8 @@ func (e *Eviction) Stalled() string {
 			}
 		}
 		if slices.Sort(names); len(names) > 1 {
-			return fmt.Sprintf("the PodDisruptionBudgets %s select the same Pod, so its eviction would fail and stall the controller of "+
-				"Argo Rollouts, even for an abort; keep one budget", words.Some(names))
+			return fmt.Sprintf("the PodDisruptionBudgets %s select the same Pod, so its eviction would fail and stall the Argo Rollouts "+
+				"controller, even for an abort; make sure that only one budget selects the Pods", words.Some(names))
 		}
 	}
 	return ""
@@ -62,7 +62,8 @@ func (e *Eviction) byTightBudget() string {
 	for _, budget := range e.Budgets {
 		selected := func(pod *corev1.Pod) bool { return budget.Selector.Matches(labels.Set(pod.Labels)) }
 		if budget.Tight() && slices.ContainsFunc(staying(e.Pods), selected) {
-			return fmt.Sprintf("the PodDisruptionBudget %s permits no eviction even with all Pods ready; loosen it or add a replica",
+			return fmt.Sprintf("the PodDisruptionBudget %s allows no disruptions even when all Pods are ready, so Argo Rollouts cannot evict "+
+				"any; relax the budget or add a replica",
 				budget.Name)
 		}
 	}
@@ -81,14 +82,14 @@ func (e *Eviction) byUnreadyPods() string {
 			unready = append(unready, pod.Name)
 		}
 	}
-	const none = "the controller of Argo Rollouts evicts nothing while only %d of %d Pods are ready"
+	const none = "Argo Rollouts does not evict Pods while only %d of %d Pods are ready"
 	switch {
 	case desired-ready < e.Rollout.allowance():
 		return ""
 	case len(unready) == 0:
-		return fmt.Sprintf(none+"; the others do not exist", ready, desired)
+		return fmt.Sprintf(none+"; the other Pods do not exist", ready, desired)
 	default:
-		return fmt.Sprintf(none+"; delete those that do not recover: %s", ready, desired, words.Some(unready))
+		return fmt.Sprintf(none+"; delete the Pods that do not recover: %s", ready, desired, words.Some(unready))
 	}
 }
 
@@ -101,9 +102,10 @@ func (e *Eviction) Downtime() string {
 		switch allowance := e.Rollout.allowance(); {
 		case group.pods == 0 || group.pods > allowance:
 		case group.pods == 1:
-			return fmt.Sprintf("%s has one Pod, which Argo Rollouts evicts before it starts another", group.name)
+			return fmt.Sprintf("a restart would cause downtime: %s has one Pod, which Argo Rollouts evicts before it starts another", group.name)
 		default:
-			return fmt.Sprintf("%s has %d Pods, and maxUnavailable lets Argo Rollouts evict %d at once", group.name, group.pods, allowance)
+			return fmt.Sprintf("a restart would cause downtime: %s has %d Pods, and maxUnavailable lets Argo Rollouts evict %d at a time",
+				group.name, group.pods, allowance)
 		}
 	}
 	return ""

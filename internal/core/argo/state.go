@@ -16,8 +16,8 @@ import (
 // imminent is how far ahead restartAt may lie to count as begun. KICK's own value can be a little ahead of any clock.
 const imminent = 5 * time.Second
 
-const unobserved = "the controller of Argo Rollouts has not seen the present spec; if it runs, look for a Pod under two " +
-	"PodDisruptionBudgets, which stalls it until one of them or spec.restartAt is removed"
+const unobserved = "the Argo Rollouts controller has not observed the current spec yet; if it is running, check whether two " +
+	"PodDisruptionBudgets select the same Pod, which stalls it until you remove one of them or spec.restartAt"
 
 // State is the state as far as the status shows it. That proves nothing about Pods: status.restartedAt may come before the last old Pod
 // is gone, or long after.
@@ -33,7 +33,7 @@ func (r *Rollout) State() rollout.State {
 	case r.Observed() < r.Generation:
 		state.Releasing, state.Message = true, unobserved
 	case r.releasing():
-		state.Releasing, state.Message = true, "a release of the Rollout is under way; it has to end or pause first"
+		state.Releasing, state.Message = true, "a release of the Rollout is in progress, and has to finish or pause first"
 	}
 	return state
 }
@@ -64,10 +64,11 @@ func (r *Rollout) StateWith(pods []corev1.Pod, now time.Time) rollout.State {
 	switch state.Complete = len(old) == 0 && state.Missing == 0; {
 	case len(old) > 0 && r.restarted():
 		state.Failed, state.EvictsBefore = true, time.Time{}
-		state.Message = "its controller calls the restart done, and has left " + words.Some(old)
+		state.Message = "Argo Rollouts reports the restart as done, but has not replaced " + words.Some(old)
 	case state.Complete, r.Observed() < r.Generation:
 	case len(old) > 0:
-		state.Message = fmt.Sprintf("%d Pods are still to be evicted, and %d of %d Pods are ready", len(old), ready, desired)
+		state.Message = fmt.Sprintf("%s still to be evicted, and %d of %d Pods are ready", words.Count(len(old), "Pod is",
+			"Pods are"), ready, desired)
 	default:
 		state.Message = fmt.Sprintf("%d of %d Pods are available", desired-state.Missing, desired)
 	}

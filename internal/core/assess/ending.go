@@ -41,10 +41,11 @@ func (e Ending) Restarted() bool { return e >= RestartComplete }
 
 // endings holds a claim with a place for its limits, and words that claim nothing.
 var endings = map[Ending]struct{ claim, done string }{
-	NoRestartNeeded:  {"every running Pod%s carries the latest change", "no Pod is older than the latest change"},
-	RestartComplete:  {"the restart is complete and every Pod%s carries the change", "the restart is complete"},
-	CompleteAfterAll: {"the restart is complete after all, and every Pod%s carries the change", "the restart is complete after all"},
-	ReplacedManually: {"every Pod%s was replaced and carries the change", "the Pods were replaced"},
+	NoRestartNeeded: {"every running Pod%s is up to date", "no Pod is older than the latest change"},
+	RestartComplete: {"the restart is complete and every Pod%s is up to date", "the restart is complete"},
+	CompleteAfterAll: {"the restart recovered from a failure and is complete, and every Pod%s is up to date",
+		"the restart recovered from a failure and is complete"},
+	ReplacedManually: {"every Pod%s was replaced and is up to date", "the Pods were replaced"},
 }
 
 // Exceptions are the Pods that KICK cannot verify.
@@ -79,8 +80,8 @@ func (e Exceptions) Caveat() string {
 	for i, source := range e.Reborn {
 		names[i] = fmt.Sprintf("%s %s", source.Kind, source.Name)
 	}
-	return "Pods may have old content of the " + words.Some(names) + ": an immutable source was recreated under that name, and a kubelet " +
-		"serves its old copy while any Pod on its node uses the name; give the source a new name"
+	return "Pods may still have the old value of " + words.Some(names) + ": it was immutable and was recreated with the same name, and " +
+		"a kubelet keeps serving its cached copy while any Pod on its node uses that name; create it under a new name instead"
 }
 
 // Sentence says which changes the Pods have, with all exceptions. The request, explain and wait all end with it.
@@ -97,14 +98,14 @@ func (a Assessment) Sentence() string {
 		sentence = "apart from Secrets, " + sentence + "; " + unverified
 	}
 	if pods := a.Except.Unready; len(pods) > 0 {
-		sentence += "; Pods that were down before the restart or were added since are not ready: " + words.Some(pods)
+		sentence += "; some Pods are not ready, but they were already down before the restart or were added after it: " + words.Some(pods)
 	}
 	return sentence
 }
 
 func (a Assessment) claim() string {
 	if len(a.Changes) == 0 && len(a.Adoption.Trusted) > 0 {
-		return "the Pods are taken as fresh without a proof, because the policies have adoption: Trust"
+		return "KICK assumes that the Pods are up to date without checking, because the policies have adoption: Trust"
 	}
 	if caveat := a.Except.Caveat(); caveat != "" {
 		return endings[a.Ending].done + ", but " + caveat
@@ -120,8 +121,8 @@ func (a Assessment) claim() string {
 		which += " except on nodes that are not ready (" + words.Some(nodes) + ")"
 	}
 	if pods := a.Except.Overdue; len(pods) > 0 {
-		overdue = ", except for " + strings.Join(pods, ", ") + ", whose time to shut down is over: its node does not confirm the end, " +
-			"so it may still run with the old content"
+		overdue = ", except for " + strings.Join(pods, ", ") + ": the termination grace period is over, but the node has not confirmed the " +
+			"shutdown, so the old value may still be in use"
 	}
 	return fmt.Sprintf(endings[a.Ending].claim, which) + a.asFetched() + overdue
 }
@@ -131,5 +132,5 @@ func (a Assessment) asFetched() string {
 	if len(a.subject.facts.Mounts) == 0 {
 		return ""
 	}
-	return ", as far as the CSI driver has fetched changes"
+	return " with what the Secrets Store CSI driver has fetched so far"
 }

@@ -146,9 +146,9 @@ type Observed struct {
 func (o *Observed) ToRead() string {
 	switch {
 	case len(o.Unread) > 0:
-		return "KICK is about to read " + strings.Join(o.Unread, ", ")
+		return "KICK has not yet read the latest version of " + strings.Join(o.Unread, ", ")
 	case len(o.Unobserved) > 0:
-		return "KICK has yet to read " + o.Unobserved[0] + " for the first time"
+		return "KICK has not read " + o.Unobserved[0] + " yet"
 	default:
 		return ""
 	}

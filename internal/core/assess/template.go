@@ -120,28 +120,31 @@ func templateDoubts(s *subject) []string {
 	if !s.facts.TemplateUser.Unseen || s.Rollout.Replicas > 0 {
 		return nil
 	}
-	return []string{"it has no replicas, and the right to list rollouts.argoproj.io is missing, so a Rollout may run its template unseen"}
+	return []string{"the workload has no replicas, and without permission to list rollouts.argoproj.io KICK cannot verify whether an " +
+		"Argo Rollout uses its Pod template"}
 }
 
 // templateUse says who runs the template, and what follows from that.
 func templateUse(s *subject) string {
-	const never = "; a stamp here would start a release, so KICK neither restarts this workload nor says what any Pod carries"
+	const never = "; a restart here would start a release, so KICK does not restart this workload or report whether its Pods are up to date"
 	user := s.facts.TemplateUser
-	said, remedy := fmt.Sprintf("Flagger runs this template as %s, and rolls out the sources that it tracks", user.ID), "labels"
+	said, remedy := fmt.Sprintf("Flagger runs this workload's Pod template as %s, and rolls out changes to the Secrets and ConfigMaps "+
+		"that it tracks", user.ID), "labels"
 	if user.Kind == v1alpha1.ArgoRollout {
-		said, remedy = fmt.Sprintf("the Rollout %s runs this template", user.Name), "labels, and discovery.kinds has to list Rollout"
+		said, remedy = fmt.Sprintf("the Rollout %s uses this Deployment's Pod template", user.Name), "labels, and discovery.kinds has to "+
+			"list Rollout"
 		if keepsOwnPods(s) {
 			said += " (the Deployment has Pods too: scale it to zero, or delete them after each change)"
 		}
 	}
 	switch advice := ownPodsAdvice(s.facts.Namespace, s.facts.Name, staleOwnPods(s)); {
 	case advice != "":
-		return fmt.Sprintf("a restart would start a release of the Rollout %s, so %s", cmp.Or(user.Name, "that runs this template"), advice)
+		return fmt.Sprintf("a restart would start a release of the Rollout %s, so %s", cmp.Or(user.Name, "that uses this Pod template"), advice)
 	case user.Name == "":
-		return "another workload last ran this template, and the permission to list rollouts.argoproj.io is missing" + never
+		return "another workload used this Pod template at the last check, and the permission to list rollouts.argoproj.io is missing" + never
 	case user.Managed:
 		return fmt.Sprintf("%s%s; see kubectl kick explain -n %s %s", said, never, s.facts.Namespace, user.ID)
 	default:
-		return fmt.Sprintf("%s%s; no policy manages %s: one has to select it by its own %s", said, never, user.ID, remedy)
+		return fmt.Sprintf("%s%s; no policy manages %s: a policy has to select it by its own %s", said, never, user.ID, remedy)
 	}
 }

@@ -24,50 +24,50 @@ type Verdict struct {
 
 // Verdict sums up the review. The policies leave out the excluded sources.
 func (r Review) Verdict(excluded []deps.Source) Verdict {
-	const lacks = "some Pod does not provably carry the last change of a source it reads"
+	const lacks = "at least one Pod may still have the old value of a Secret or ConfigMap"
 	switch {
 	case !r.subject.facts.Scope.Managed():
-		return Verdict{OutcomeUndecided, "not judged: no policy selects the workload any more"}
+		return Verdict{OutcomeUndecided, "no policy selects this workload, so KICK does not check or restart it"}
 	case r.Situation == OwnPodsStale:
 		return Verdict{OutcomeStale, r.Sentence()}
 	case len(r.Proofs) == 0 && r.Except.Any():
 		return Verdict{OutcomeUndecided, r.Sentence()}
 	case len(r.Proofs) == 0:
-		return Verdict{OutcomeUndecided, "no change of a source that counts is on record"}
+		return Verdict{OutcomeUndecided, "KICK has not recorded a change to any Secret or ConfigMap that it watches for this workload"}
 	case len(r.Lacked) == 0:
 		return r.verdictWithoutStalePods(excluded)
 	case !r.Rollout.Complete:
 		return Verdict{OutcomeStale, lacks + ", and the rollout is not complete"}
 	case len(r.Brings) == 0:
-		return Verdict{OutcomeStale, "Pods that the partition keeps on an older template run without the last change, " +
-			"and a restart does not reach them"}
+		return Verdict{OutcomeStale, "the Pods below the StatefulSet's partition do not have the latest change, and a restart does not " +
+			"replace them"}
 	default:
 		return Verdict{OutcomeStale, lacks}
 	}
 }
 
 func (r Review) verdictWithoutStalePods(excluded []deps.Source) Verdict {
-	const staying = "all Pods that stay carry the last change of each source they read, and "
+	const staying = "the Pods that keep running are up to date, but "
 	switch toRead := r.subject.facts.ToRead(); {
 	case len(r.Leaving.Pods) > 0:
-		return Verdict{OutcomeStale, staying + "old ones are still shutting down: " + strings.Join(r.Leaving.Pods, ", ")}
+		return Verdict{OutcomeStale, staying + "old Pods are still shutting down: " + strings.Join(r.Leaving.Pods, ", ")}
 	case len(r.Except.Overdue) > 0:
-		return Verdict{OutcomeStale, staying + "it is not known whether old ones still run: " + strings.Join(r.Except.Overdue, ", ")}
+		return Verdict{OutcomeStale, staying + "KICK cannot verify that these old Pods have stopped: " + strings.Join(r.Except.Overdue, ", ")}
 	case len(r.Changes) == 0 && len(r.Except.Unreadable) == 0:
 		return Verdict{OutcomeFresh, r.Sentence()}
 	case r.Except.Any():
 		return Verdict{OutcomeUndecided, r.Sentence()}
 	case toRead != "":
-		return Verdict{OutcomeUndecided, "every change that KICK has read is carried, and " + toRead}
+		return Verdict{OutcomeUndecided, "the Pods have every change that KICK has read so far, but " + toRead}
 	case len(r.Except.Unready) > 0:
 		return Verdict{OutcomeFresh, r.Sentence()}
 	case len(r.Assumed) > 0:
-		return Verdict{OutcomeFresh, "some changes are taken as carried because of adoption: Trust, " +
-			"and every running Pod carries the others"}
+		return Verdict{OutcomeFresh, "KICK assumes that the Pods have the values it found on first read (adoption: Trust), and every " +
+			"running Pod has all other changes"}
 	case len(r.Unfollowed)+len(excluded) > 0:
-		return Verdict{OutcomeFresh, "every running Pod has the last change of each source that KICK follows" + r.asFetched()}
+		return Verdict{OutcomeFresh, "for the Secrets and ConfigMaps that KICK watches, every running Pod is up to date" + r.asFetched()}
 	default:
-		return Verdict{OutcomeFresh, "every running Pod has the last change of each source it reads" + r.asFetched()}
+		return Verdict{OutcomeFresh, "every running Pod is up to date" + r.asFetched()}
 	}
 }
 

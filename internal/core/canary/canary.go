@@ -110,9 +110,9 @@ func (p Peer) Why() string {
 		return "it has the label " + v1alpha1.CanaryLabel
 	}
 	if p.Designated {
-		return "it risks the fewest Pods of the workloads in the policy's canaryNamespaces"
+		return "it puts the fewest Pods at risk among the workloads in the policy's canaryNamespaces"
 	}
-	return "it risks the fewest Pods of the workloads that can restart"
+	return "it puts the fewest Pods at risk among the workloads that can restart"
 }
 
 // Trial is one change with all workloads that could try it.
@@ -221,7 +221,7 @@ func (v *Verdict) Failed() bool { return len(v.Awaited) > 0 && v.Awaited[0].Stat
 func (v *Verdict) Role() string {
 	for _, lead := range v.Leads {
 		if lead.Followers > 0 || lead.SharedBy != "" {
-			return fmt.Sprintf("goes first with the change of %s %s, because %s", lead.Source.Kind, lead.Source.Name, lead.Why)
+			return fmt.Sprintf("restarts first, as the canary for the change to %s %s, because %s", lead.Source.Kind, lead.Source.Name, lead.Why)
 		}
 	}
 	return ""

@@ -95,9 +95,9 @@ func Judge(class deps.Reference, w Workload, report Report) Finding {
 func Doubts(findings []Finding) (doubts []string) {
 	for _, f := range findings {
 		if f.Doubt != "" {
-			doubts = append(doubts, "KICK cannot tell whether the SecretProviderClass "+f.Class.Name+" has rotated: "+f.Doubt)
+			doubts = append(doubts, "KICK cannot verify whether the SecretProviderClass "+f.Class.Name+" has rotated: "+f.Doubt)
 		} else if f.Mismatch != "" {
-			doubts = append(doubts, "Pods may have old content of the SecretProviderClass "+f.Class.Name+": "+f.Mismatch)
+			doubts = append(doubts, "Pods may still have old values from the SecretProviderClass "+f.Class.Name+": "+f.Mismatch)
 		}
 	}
 	return doubts
@@ -164,7 +164,7 @@ func (m mount) judge(watched bool) (stale bool, doubt string) {
 	at := m.status.RotatedAt
 	stale = at.After(started) || at.Equal(started) && !m.status.CreatedAt.Before(m.CreatedAt)
 	if stale && m.twice && !watched {
-		return false, "the Pods mount it twice, so only the request shows a rotation"
+		return false, "the Pods mount it twice, so only the KICK controller can detect a rotation; see the KickRequest"
 	}
 	return stale, doubt
 }
@@ -184,10 +184,11 @@ func (m mount) mismatch(held []uint64) string {
 	case m.status == nil:
 		return ""
 	case m.status.Versions != held[0]:
-		return "their statuses show different versions; kubectl kick restart replaces the Pods"
+		return "their SecretProviderClassPodStatuses show different versions; run kubectl kick restart to replace the Pods"
 	case !started.IsZero() && m.status.CreatedAt.After(started):
-		return "the status of the Pod " + m.Name + " is younger than its container, so it does not show what the container read; " +
-			"kubectl kick restart replaces the Pod"
+		return "the SecretProviderClassPodStatus of the Pod " + m.Name + " is newer than the Pod's container, so it does not show what the " +
+			"container read; " +
+			"run kubectl kick restart to replace the Pod"
 	default:
 		return ""
 	}

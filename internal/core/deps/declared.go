@@ -72,7 +72,7 @@ func parseDeclarations(list string) (sources []Source, typos []string) {
 	list = strings.NewReplacer(" / ", "/", " /", "/", "/ ", "/").Replace(strings.Join(strings.Fields(list), " "))
 	entries := strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
 	if len(entries) > MostNamed {
-		entries, typos = entries[:MostNamed], []string{fmt.Sprintf("only the first %d entries count", MostNamed)}
+		entries, typos = entries[:MostNamed], []string{fmt.Sprintf("only the first %d entries are used", MostNamed)}
 	}
 	for _, entry := range entries {
 		if source, typo := ParseEntry(entry); typo != "" {
@@ -99,9 +99,9 @@ func ParseEntry(entry string) (source Source, typo string) {
 	case len(parts) > 2:
 		return source, "has a namespace, which is not allowed here; " + either
 	case kind == "":
-		return source, "begins with no kind of source; " + either + ", without a namespace"
+		return source, "does not start with a supported kind; " + either + ", without a namespace"
 	case !valid:
-		return source, "has no valid name; write the exact name, in lower case and without a pattern"
+		return source, "has an invalid name; write the exact name, in lower case and without a pattern"
 	default:
 		return Source{Kind: kind, Name: name}, ""
 	}

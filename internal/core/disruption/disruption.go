@@ -107,7 +107,7 @@ func Hold(budgets []Budget, workload rollout.State, changed []deps.Source) strin
 			continue
 		}
 		if missing := budget.members(workload).missing(workload, changed); missing != "" {
-			return fmt.Sprintf("the PodDisruptionBudget %s has no room, because %s", budget.Name, missing)
+			return fmt.Sprintf("waiting for the PodDisruptionBudget %s, which allows no disruptions because %s", budget.Name, missing)
 		}
 	}
 	return ""

@@ -16,22 +16,23 @@ func argoRelease(input Input) *Block {
 	}
 	source := input.Brings.Newest()[0]
 	block := &Block{Wait: stored.ReleaseInProgress, RecheckAt: input.Now.Add(othersRecheck)}
-	block.Message = fmt.Sprintf("the change of %s %s belongs to the release %s of the Rollout, which began at %s; ",
+	block.Message = fmt.Sprintf("the change to %s %s is part of the Rollout's release %s, which began at %s; ",
 		source.Kind, source.Name, release.PodTemplateHash, release.StartedAt.UTC().Format(time.RFC3339))
 	switch {
 	case release.Failed:
 		block.Wait = stored.ReleaseFailed
-		block.Message += fmt.Sprintf("that release has failed or was reverted, so the stable Pods keep the former content; "+
-			"release again, or restore the %s", source.Kind)
+		block.Message += fmt.Sprintf("that release has failed or was reverted, so the stable Pods keep the old value; release again, or "+
+			"restore the %s", source.Kind)
 	case release.Standby:
-		block.Message += "the Pods of earlier releases keep the former content until Argo Rollouts scales them down"
+		block.Message += "the Pods of earlier releases keep the old value until Argo Rollouts scales them down"
 	default:
-		block.Message += "the stable Pods keep the former content until a promotion replaces them"
+		block.Message += "the stable Pods keep the old value until a promotion replaces them"
 	}
 	if len(input.Brings) > 1 {
 		block.Message += "; earlier changes wait too, because a restart delivers all changes at once"
 	}
-	block.Message += "; a later change of any source, or kubectl kick restart, restarts all Pods with the current content"
+	block.Message += "; a later change to any of its Secrets or ConfigMaps, or kubectl kick restart, restarts all Pods with the " +
+		"current values"
 	return block
 }
 
@@ -39,5 +40,5 @@ func whyArgoReleaseAllows(input Input) string {
 	if !input.Evicts {
 		return notApplicable
 	}
-	return "the newest change belongs to no release that has yet to replace Pods"
+	return "the latest change is not part of an unfinished release"
 }

@@ -23,7 +23,7 @@ func canaries(input Input) *Block {
 	}
 	first, source := verdict.Awaited[0], fmt.Sprintf("%s %s", verdict.Source.Kind, verdict.Source.Name)
 	block := &Block{Wait: stored.AwaitingCanary, RecheckAt: input.Now.Add(othersRecheck), Canary: first.String()}
-	name, why, proceed := "the canary "+first.String(), ", because "+first.Why(), first.String()
+	name, why, proceed := "the canary "+first.String(), "; it is the canary because "+first.Why(), first.String()
 	if first.Namespace != input.Namespace { // The readers of this request may have no access to that namespace.
 		block.Canary, block.CanaryUID = "", first.UID
 		name, why, proceed = canary.Elsewhere, ", which is copied between namespaces", verdict.Self.String()
@@ -34,23 +34,24 @@ func canaries(input Input) *Block {
 	switch {
 	case first.State == canary.Behind:
 		block.Wait = stored.AwaitingCopy
-		block.Message = fmt.Sprintf("other namespaces have had this content of the %s too, so %s has to try it first; no running workload "+
-			"in the policy's canaryNamespaces uses that content yet", source, name)
+		block.Message = fmt.Sprintf("other namespaces have had the same content of %s, so %s has to try it first; waiting for a running "+
+			"workload in the policy's canaryNamespaces to use that content", source, name)
 	case first.MovedOn && verdict.Failed():
 		block.Wait = stored.CanaryFailed
-		block.Message = fmt.Sprintf("the %s in this namespace still has content that %s did not pass; the canary's own copy has changed "+
-			"since, so update this copy too", source, name)
+		block.Message = fmt.Sprintf("%s in this namespace still has content that %s did not restart successfully with; the canary's own "+
+			"copy has changed since then, so update this copy too", source, name)
 	case verdict.Failed():
 		block.Wait = stored.CanaryFailed
-		block.Message = fmt.Sprintf("%[1]s failed with the change of %[2]s; correct the %[2]s, repair the canary, "+
-			"or let all its followers go on regardless: kubectl kick proceed -n %[3]s %[4]s", name, source, input.Namespace, proceed)
+		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, so this restart is blocked; fix %[2]s, fix the canary, or let "+
+			"all workloads that wait for the canary restart anyway: kubectl kick proceed -n %[3]s %[4]s", name, source, input.Namespace, proceed)
 		if input.Scope.ClusterAsksForCanaries() {
 			block.Message += " --override"
 		}
 	case first.Crashing:
-		block.Message = fmt.Sprintf("the new Pods of %s crash with the change of %s; correct the %[2]s if it is the cause", name, source)
+		block.Message = fmt.Sprintf("waiting for %s, whose new Pods are crashing after the change to %s; fix %[2]s if it is the cause",
+			name, source)
 	default:
-		block.Message = fmt.Sprintf("%s goes first with the change of %s%s", name, source, why)
+		block.Message = fmt.Sprintf("waiting for %s to restart successfully with the change to %s%s", name, source, why)
 	}
 	return block
 }
@@ -60,8 +61,8 @@ func whyCanariesAllow(input Input) string {
 	case input.Scope.Canaries() == 0:
 		return notApplicable
 	case input.Canaries.CopiesUnseen:
-		return "only KICK's manager compares the copies of shared sources, and the request shows no wait for their canary"
+		return "the KickRequest is not waiting for a canary; only the KICK controller can compare copies across namespaces"
 	default:
-		return cmp.Or(input.Canaries.Role(), "it waits for no canary")
+		return cmp.Or(input.Canaries.Role(), "the workload is not waiting for a canary")
 	}
 }

@@ -17,7 +17,7 @@ func eviction(input Input) *Block {
 		block.Wait, block.Message = stored.EvictionBlocked, blocked
 	case downtime != "" && !input.Scope.AcceptsDowntime():
 		block.Wait = stored.Downtime
-		block.Message = downtime + "; add replicas, or set restart.downtime: Accept in the policies"
+		block.Message = downtime + "; add replicas, or allow the downtime with restart.downtime: Accept in the workload's policies"
 	default:
 		return nil
 	}
@@ -28,5 +28,5 @@ func whyEvictionAllows(input Input) string {
 	if !input.Evicts {
 		return notApplicable
 	}
-	return cmp.Or(input.Eviction.Blocked(), input.Eviction.Downtime(), "Argo Rollouts can evict the Pods while others serve")
+	return cmp.Or(input.Eviction.Blocked(), input.Eviction.Downtime(), "Argo Rollouts can evict the Pods while other Pods keep serving")
 }

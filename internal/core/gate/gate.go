@@ -176,8 +176,8 @@ func despiteOverride(link check, input Input) *Block {
 	block := link(input)
 	if block != nil {
 		block.Policies = holders(link, input)
-		block.Message += "; the override does not pass this, because overrideRight is Cluster: " +
-			"ask again as a user who may override clusterkickpolicies"
+		block.Message += "; the override does not bypass this wait, because a ClusterKickPolicy has overrideRight: Cluster; request the " +
+			"restart again as a user with the override permission on clusterkickpolicies"
 	}
 	return block
 }
@@ -199,7 +199,7 @@ func Evaluate(input Input) *Block {
 		}
 	}
 	if len(others) > 0 {
-		first.Message += "; it is held back by " + strings.Join(others, ", ") + " too"
+		first.Message += "; the restart is also blocked by " + strings.Join(others, ", ")
 	}
 	return first
 }
@@ -215,8 +215,9 @@ func suspended(input Input) *Block {
 		which = "a policy"
 	}
 	return &Block{
-		Wait:    stored.PolicySuspended,
-		Message: fmt.Sprintf("%s that selects the workload is suspended: %s", which, strings.Join(holding, ", ")),
+		Wait: stored.PolicySuspended,
+		Message: fmt.Sprintf("%s that selects the workload is suspended: %s; the restart waits until you set spec.suspend to false",
+			which, strings.Join(holding, ", ")),
 	}
 }
 
@@ -229,16 +230,16 @@ func dryRun(input Input) *Block {
 	}
 	return &Block{
 		Wait: stored.DryRun,
-		Message: fmt.Sprintf("the workload would be restarted, but every policy that selects it is a dry run: %s",
+		Message: fmt.Sprintf("KICK would restart the workload, but every policy that selects it is in dry-run mode: %s",
 			strings.Join(input.Scope.Where(func(p policy.Policy) bool { return p.DryRun }).Names(), ", ")),
 	}
 }
 
 func whyDryRunAllows(input Input) string {
 	if input.Scope.DryRun() {
-		return "a dry run, and nothing to restart"
+		return "in dry-run mode, but there is nothing to restart"
 	}
-	return "no dry run"
+	return "not in dry-run mode"
 }
 
 // missingSource blocks a workload whose new Pods could not start: Pods with old content are better than none.
@@ -248,16 +249,17 @@ func missingSource(input Input) *Block {
 	}
 	return &Block{
 		Wait: stored.MissingSource,
-		Message: fmt.Sprintf("new Pods would not start without %s; provide it, or mark the reference as optional",
+		Message: fmt.Sprintf("new Pods would not start without %s; the restart waits until you add what is missing, or mark the reference "+
+			"as optional",
 			strings.Join(input.Missing, ", ")),
 	}
 }
 
 func whySourcesAllow(input Input) string {
 	if len(input.Missing) > 0 {
-		return "asked only for stale Pods; missing: " + strings.Join(input.Missing, ", ")
+		return "checked only when Pods are stale; missing: " + strings.Join(input.Missing, ", ")
 	}
-	return "all that new Pods need exists"
+	return "every Secret, ConfigMap and key that new Pods require exists"
 }
 
 // concurrency blocks a workload while a limit on concurrent restarts is reached.
@@ -268,7 +270,7 @@ func concurrency(input Input) *Block {
 	return &Block{Wait: stored.ConcurrencyLimit, Message: input.Full}
 }
 
-func whyLimitsAllow(Input) string { return "no limit is reached" }
+func whyLimitsAllow(Input) string { return "no concurrency limit is reached" }
 
 // holders names the policies for whose sake a link blocks, each with its kind. A link that blocks under no policy at all has none.
 func holders(link check, input Input) []string {

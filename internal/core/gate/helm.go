@@ -34,14 +34,14 @@ func whyReleaseAllows(input Input) string {
 	case input.Scope.CannotRead(v1alpha1.Secret):
 		return policy.SecretsNotFollowed + ", so it waits only for a release that Helm stores in ConfigMaps"
 	case release.Unseen:
-		return "the request shows no wait for the release " + release.String()
+		return "the KickRequest is not waiting for the release " + release.String()
 	case newest.Number == 0:
 		return "Helm has no record of the release " + release.String()
 	case len(release.Needed(input.helmQuestion())) == 0:
 		return state
 	case !input.Stale:
-		return "asked only for stale Pods; " + state
+		return "checked only when Pods are stale; " + state
 	default:
-		return state + "; only KICK's manager reads Helm's records, and the request shows no wait for them"
+		return state + "; the KickRequest is not waiting for Helm, and only the KICK controller reads Helm's release records"
 	}
 }

@@ -77,9 +77,11 @@ func pollLoop(class deps.Source, rounds []round, input Input) *Block {
 	if len(leading(rounds, func(r round) bool { return r.fresh <= severalPolls })) < 2 {
 		return nil
 	}
-	return timed(stored.VersionsKeepChanging, input.Brings[class].Add(severalPolls), fmt.Sprintf("the versions of the "+
-		"SecretProviderClass %s changed again right after two restarts, so restarts stop until they have held for %s; if they change at "+
-		"every poll (dynamic secrets, or Vault objects without secretKey), fix the class or remove secretsStoreCSI: Follow from the "+
+	return timed(stored.VersionsKeepChanging, input.Brings[class].Add(severalPolls), fmt.Sprintf("the secret versions of the "+
+		"SecretProviderClass %s changed again right after two restarts, so KICK stops restarting until they stay the same for %s; if "+
+		"they change at "+
+		"every poll (dynamic secrets, or Vault objects without secretKey), fix the SecretProviderClass or remove secretsStoreCSI: "+
+		"Follow from the "+
 		"policy; kubectl kick restart still works", class.Name, severalPolls))
 }
 
@@ -106,8 +108,9 @@ func writeLoop(source deps.Source, rounds []round, input Input) *Block {
 	_, longestStill := extremes(rounds, func(r round) time.Duration { return r.still })
 	writers := Writers(input.Writers, []deps.Source{source})
 	test := func(still time.Duration) *Block {
-		return timed(stored.MinInterval, input.Brings[source].Add(still+2*jitter), fmt.Sprintf("a source changed right after each of the "+
-			"last %d restarts, so KICK waits a little longer to see whether the restarts cause that; it is written by %s",
+		return timed(stored.MinInterval, input.Brings[source].Add(still+2*jitter), fmt.Sprintf("a Secret or ConfigMap changed right after "+
+			"each of the last %d restarts, so KICK delays this restart a little to find out whether the restarts cause the changes; it is "+
+			"written by %s",
 			len(rounds), writers))
 	}
 	switch {
@@ -119,9 +122,9 @@ func writeLoop(source deps.Source, rounds []round, input Input) *Block {
 		return test(min(shortestGap, longestInterval))
 	}
 	return &Block{Wait: stored.RestartLoop, Message: fmt.Sprintf("the %s %s changed right after each of the last %d restarts and never "+
-		"while KICK waited, so the restarts cause its changes and KICK has stopped them; it is written by %s; stop the Pods from writing "+
-		"it at their start, or give it the label kick.dev/ignore=true; a later change of any source restarts again, "+
-		"and so does kubectl kick restart",
+		"while KICK waited, so the restarts cause the changes and KICK has stopped restarting; it is written by %s; stop the Pods from "+
+		"writing it at startup, or label it kick.dev/ignore=true; KICK restarts again after a later change to any of the workload's "+
+		"Secrets or ConfigMaps, or when you run kubectl kick restart",
 		source.Kind, source.Name, len(rounds), writers)}
 }
 

@@ -22,10 +22,10 @@ func whyBudgetsAllow(input Input) string {
 	case !input.HasBudget:
 		return notApplicable
 	case !input.Scope.RespectsBudgets():
-		return "the policies ignore budgets"
+		return "the policies ignore PodDisruptionBudgets"
 	case input.Budget != "":
-		return "asked only for stale Pods; " + input.Budget
+		return "checked only when Pods are stale; " + input.Budget
 	default:
-		return "no missing Pod stands in the way"
+		return "no PodDisruptionBudget blocks the restart"
 	}
 }

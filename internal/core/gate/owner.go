@@ -44,7 +44,10 @@ func inSync(input Input) *Block {
 		if hold != nil || !p.RequireReconciled {
 			return nil
 		}
-		return known.Synced()
+		if hold = known.Synced(); hold != nil {
+			hold.Message = "the restart waits because " + hold.Message
+		}
+		return hold
 	})
 }
 
@@ -79,12 +82,12 @@ func (i Input) blockOf(hold *gitops.Hold) *Block {
 
 func whyOwnerAllows(input Input) string {
 	if len(input.Scope.Providers()) == 0 {
-		return "no policy asks a GitOps tool"
+		return "no policy waits for Argo CD or Flux"
 	}
 	if owner := OwnerOf(input.Scope, &input.Owners); owner != nil {
-		return fmt.Sprintf("%s %s/%s allows it", owner.Kind, owner.Namespace, owner.Name)
+		return fmt.Sprintf("%s %s/%s allows the restart", owner.Kind, owner.Namespace, owner.Name)
 	}
-	return "answered by the link before"
+	return "not checked, because the GitOps owner is unknown"
 }
 
 // OwnerOf returns the owner for the status of a request. It is nil if no policy names a provider or the owner is unknown.

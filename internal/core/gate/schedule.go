@@ -19,7 +19,7 @@ func outsideSchedule(input Input) *Block {
 		if p.Schedule.Invalid() {
 			return &Block{
 				Wait:    stored.ScheduleInvalid,
-				Message: fmt.Sprintf("the schedule of policy %s cannot be read, which the policy's status explains", p.Name),
+				Message: fmt.Sprintf("the schedule of policy %s is invalid and blocks all restarts; see the policy's status for the error", p.Name),
 			}
 		}
 		schedules = append(schedules, p.Schedule)
@@ -34,7 +34,7 @@ func outsideSchedule(input Input) *Block {
 	switch {
 	case opening.Never:
 		block.Wait = stored.NeverOpens
-		block.Message = whyNeverOpen(input) + " within the next 366 days"
+		block.Message = whyNeverOpen(input) + " within the next 366 days; change the windows, or run kubectl kick restart --override"
 		for _, s := range schedules { // A window with dates may begin or end later than that.
 			block.RecheckAt = instant.Earliest(block.RecheckAt, s.NextDate(input.Now))
 		}
@@ -44,12 +44,13 @@ func outsideSchedule(input Input) *Block {
 		which := ", which opens"
 		opensEarlier := func(p policy.Policy) bool { return p.Schedule.NextOpening(input.Now).At.Before(opening.At) }
 		if len(schedules) > 1 && slices.ContainsFunc(closed.Policies, opensEarlier) {
-			which = "; all schedules that hold for the workload are open"
+			which = "; all schedules that apply to the workload are open"
 		}
-		block.Message = fmt.Sprintf("outside the schedule of policy %s%s at %s", names, which, block.OpensAt)
+		block.Message = fmt.Sprintf("the restart waits for the schedule of policy %s%s at %s", names, which, block.OpensAt)
 	default: // The search ran out of effort.
 		block.RecheckAt = opening.At
-		block.Message = fmt.Sprintf("outside the schedule of policy %s: KICK has found no opening yet and keeps searching", names)
+		block.Message = fmt.Sprintf("the restart waits for the schedule of policy %s; KICK has not found the next open window yet and "+
+			"keeps searching", names)
 	}
 	for _, p := range closed.Policies {
 		if freeze := p.Schedule.Freeze(input.Now); freeze != "" {
@@ -75,7 +76,8 @@ func whyScheduleAllows(input Input) string {
 	for _, p := range input.Scope.Policies {
 		windows += len(p.Schedule.Windows())
 		if !p.Schedule.Open(input.Now) {
-			return "closed, and passed by schedule.expiry: the certificate ends at " + input.CertificateEndsAt.UTC().Format(time.RFC3339)
+			return "closed, but schedule.expiry bypasses it because the certificate " +
+				"expires at " + input.CertificateEndsAt.UTC().Format(time.RFC3339)
 		}
 		if closing, found := p.Schedule.NextClosing(input.Now, until); closing.Before(until) {
 			until, closes = closing, found

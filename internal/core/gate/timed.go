@@ -47,9 +47,11 @@ func minInterval(input Input) *Block {
 		return nil
 	}
 	block := timed(stored.MinInterval, until,
-		fmt.Sprintf("restarted at %s; the next restart may follow %s later", input.Last.At.UTC().Format(time.RFC3339), interval))
+		fmt.Sprintf("the last restart was at %s; waiting for the minimum interval of %s between restarts",
+			input.Last.At.UTC().Format(time.RFC3339), interval))
 	if interval > shortest {
-		block.Message += fmt.Sprintf(", or once the sources have not changed for %s; they are written by %s",
+		block.Message += fmt.Sprintf("; frequent changes have lengthened the interval, and it ends early if the changes stop for %s; they "+
+			"are written by %s",
 			shortest, Writers(input.Writers, input.Brings.Newest()))
 		block.RecheckAt = instant.Earliest(until, input.Latest.Add(shortest))
 	}
@@ -80,7 +82,8 @@ func quiet(input Input) *Block {
 		return nil
 	}
 	return timed(stored.QuietPeriod, until,
-		fmt.Sprintf("collecting changes until none has come for %s, for at most %s", period, most))
+		fmt.Sprintf("waiting until there has been no further change for %s (the quiet period), so that related changes cause one restart; "+
+			"the wait lasts at most %s", period, most))
 }
 
 // timed is a wait that ends by itself.
@@ -90,12 +93,12 @@ func timed(why stored.Wait, until time.Time, message string) *Block {
 
 func whyQuiet(input Input) string {
 	period, _ := input.Scope.Quiet()
-	return waited(input, period, fmt.Sprintf("the last change came %s ago, and the quiet period is %s",
+	return waited(input, period, fmt.Sprintf("the last change was %s ago, and the quiet period is %s",
 		input.Now.Sub(input.Latest).Truncate(time.Second), period))
 }
 
 func whyIntervalAllows(input Input) string {
-	passed := "no restart came before"
+	passed := "there was no earlier restart"
 	if at := input.Last.At; !at.IsZero() {
 		passed = fmt.Sprintf("the last restart was at %s, and the minimum interval has passed", at.UTC().Format(time.RFC3339))
 	}
@@ -106,11 +109,11 @@ func whyIntervalAllows(input Input) string {
 func waited(input Input, period time.Duration, passed string) string {
 	switch {
 	case period == 0:
-		return "none asked for"
+		return "not configured"
 	case input.Latest.IsZero():
-		return "no change waits for a restart"
+		return "no change is waiting for a restart"
 	case input.Manual:
-		return "does not hold back a restart by hand"
+		return "does not apply to a manual restart"
 	default:
 		return passed
 	}

@@ -111,10 +111,10 @@ func (u *Usage) Reached(claim Claim) string {
 // Full describes the limit that blocks a restart, empty for none. A cluster limit of zero is no limit.
 func (u *Usage) Full(claim Claim, cluster int) string {
 	if pool := u.Reached(claim); pool != "" {
-		return fmt.Sprintf("as many workloads are restarting as %s permits", pool)
+		return fmt.Sprintf("waiting for other restarts to finish: the concurrency limit set by %s is reached", pool)
 	}
 	if cluster > 0 && u.total >= cluster {
-		return fmt.Sprintf("as many workloads are restarting as the cluster permits: %d", cluster)
+		return fmt.Sprintf("waiting for other restarts to finish: the cluster-wide concurrency limit of %d is reached", cluster)
 	}
 	return ""
 }

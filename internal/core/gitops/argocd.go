@@ -178,9 +178,9 @@ func (c *ArgoCD) whyNotOwner(a *Application, w Workload) string {
 	case !a.local(c.LocalDestinations):
 		return a.String() + " deploys to " + a.Destination.elsewhere()
 	case !c.sameInstallation(a, w):
-		return "the installation id of the workload is not that of the Argo CD of " + a.String()
+		return "the workload's installation-id annotation does not match the Argo CD instance of " + a.String()
 	case c.copied(a, w):
-		return a.String() + " lists the workload by a tracking-id that was copied to it"
+		return a.String() + " lists the workload only because a tracking-id annotation was copied to it from another object"
 	default:
 		return ""
 	}
@@ -192,7 +192,7 @@ func (d Destination) elsewhere() string {
 	if cluster == "" {
 		return "another cluster, which its spec.destination does not name"
 	}
-	return fmt.Sprintf("another cluster, %s; if that is this one, add it to --argocd-local-destinations", cluster)
+	return fmt.Sprintf("another cluster, %s; if that is this cluster, add it to KICK's flag --argocd-local-destinations", cluster)
 }
 
 // sameInstallation compares installation ids strictly, even if one side has none. A workload that Argo CD has only labelled

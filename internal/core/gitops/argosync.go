@@ -14,7 +14,8 @@ func (a *Application) Active() *Hold {
 	case a.Deleting:
 		return hold(stored.OwnerDeleting, a.String()+" is being deleted")
 	case a.SkipReconcile:
-		return hold(stored.OwnerSuspended, a.String()+" is not reconciled, as its annotation skip-reconcile asks")
+		return hold(stored.OwnerSuspended, a.String()+" has the skip-reconcile annotation, so Argo CD does not reconcile it; remove the "+
+			"annotation to let the restart run")
 	default:
 		return nil
 	}
@@ -28,16 +29,16 @@ func (a argoOwner) Synced() *Hold {
 	case a.Operation != nil:
 		return hold(stored.SyncInProgress, a.String()+" has an operation in progress"+a.Operation.progress(a.workload))
 	case a.RefreshRequested:
-		return hold(stored.SyncInProgress, a.String()+" is about to be compared again")
+		return hold(stored.SyncInProgress, a.String()+" is about to be refreshed by Argo CD")
 	case a.Sync.Status == "":
-		return hold(stored.SyncInProgress, a.String()+" has not been compared yet")
+		return hold(stored.SyncInProgress, a.String()+" has no sync status yet")
 	case a.Sync.Stale:
-		return hold(stored.OutOfSync, a.String()+" has a stale status, since the present one is too large to be stored"+
+		return hold(stored.OutOfSync, a.String()+" has an outdated status, because its current status is too large to store"+
 			a.conditions()+": lower its spec.revisionHistoryLimit, or split it")
 	case a.Sync.Status == statusUnknown:
-		return hold(stored.OutOfSync, a.String()+" is Unknown"+a.conditions())
+		return hold(stored.OutOfSync, a.String()+" has the sync status Unknown"+a.conditions())
 	case a.Sync.Outdated:
-		return hold(stored.SyncInProgress, a.String()+" has changed and has not been compared since")
+		return hold(stored.SyncInProgress, a.String()+" has changed, and Argo CD has not refreshed its sync status yet")
 	case a.Sync.Status != statusSynced && !a.onlySurplus():
 		return hold(stored.OutOfSync, a.String()+" is "+a.Sync.Status+a.conditions()+a.difference(a.workload))
 	default:
@@ -62,7 +63,7 @@ func (o *Operation) progress(w Workload) string {
 	this := fmt.Sprintf("waiting for healthy state of %s/%s/%s", w.Kind.GroupVersion().Group, w.Kind, w.Name)
 	switch {
 	case o.Message == this, strings.HasPrefix(o.Message, this+" and "):
-		return ": " + o.Message + "; end it if the workload needs this very restart to get healthy"
+		return ": " + o.Message + "; terminate the operation if the workload needs this restart to become healthy"
 	case strings.HasPrefix(o.Message, "waiting for "), o.Message == "Sync operation blocked by sync window":
 		return ": " + o.Message
 	default:
@@ -90,18 +91,19 @@ func (a *Application) difference(w Workload) string {
 	if listed := a.listed(w.ID()); listed != nil && listed.Status == statusSynced {
 		text.WriteString("; the workload itself is Synced")
 	} else if listed != nil && a.Sync.Attempt == "Succeeded" {
-		text.WriteString("; the workload differs although this revision was synced, and kubectl kick doctor tells if KICK's stamp is why")
+		text.WriteString("; the workload differs although this revision was synced, and kubectl kick doctor shows whether the restartedAt " +
+			"annotation is the cause")
 	}
 	switch {
 	case a.Sync.RolledBack && !a.AutoSync:
-		text.WriteString("; it was rolled back, and a sync would undo that: revert the change in Git, or bring the rollback to the Pods " +
-			"now with kubectl kick restart --override")
+		text.WriteString("; the Application was rolled back, and a sync would undo that: revert the change in Git, or restart the Pods " +
+			"with the rolled-back values now with kubectl kick restart --override")
 	case !a.AutoSync:
-		text.WriteString("; automated sync is off, so a person or its ApplicationSet has to sync it")
+		text.WriteString("; automated sync is off, so you or its ApplicationSet have to sync the Application")
 	case a.Sync.Attempt == "Succeeded" && !a.SelfHeal:
-		text.WriteString("; Argo CD has synced this revision and repeats that only with selfHeal")
+		text.WriteString("; Argo CD has already synced this revision and selfHeal is off, so sync the Application manually")
 	case a.Sync.Attempt != "" && a.Sync.Attempt != "Succeeded":
-		text.WriteString("; the last sync of this revision failed, and Argo CD does not repeat it")
+		text.WriteString("; the last sync of this revision failed, and Argo CD does not retry it: fix the cause and sync again")
 	}
 	return text.String()
 }

@@ -47,7 +47,7 @@ func (a argoOwner) Windows(now time.Time, manual bool) (closed *Hold) {
 		// Argo CD's parsers panic on some globs and schedules that its CRD admits.
 		if cause := recover(); cause != nil {
 			closed = hold(stored.ConfigurationError, fmt.Sprintf(
-				"a glob or schedule of %s, or of one that it inherits from, cannot be read for %s: %v", name, a, cause))
+				"a glob or schedule of %s, or of a project that it inherits from, cannot be parsed for %s: %v", name, a, cause))
 		}
 	}()
 	switch {
@@ -56,7 +56,8 @@ func (a argoOwner) Windows(now time.Time, manual bool) (closed *Hold) {
 	case !known:
 		return hold(stored.ProjectUnknown, fmt.Sprintf("%s of %s does not exist", name, a))
 	case !project.permits(a.Namespace, a.ControllerNamespace):
-		return hold(stored.ProjectUnknown, fmt.Sprintf("%s does not admit %s: add its namespace to sourceNamespaces", name, a))
+		return hold(stored.ProjectUnknown, fmt.Sprintf("%s does not allow %s: add the Application's namespace to the project's "+
+			"sourceNamespaces", name, a))
 	}
 	return plane.evaluate(&project, a.Application, now, manual)
 }
@@ -71,7 +72,7 @@ func (p *Plane) evaluate(project *Project, a *Application, now time.Time, manual
 			}
 			parsed, err := written.parse()
 			if err != nil {
-				return hold(stored.ConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be read: %s",
+				return hold(stored.ConfigurationError, fmt.Sprintf("a sync window of AppProject %s/%s cannot be parsed: %s",
 					a.ControllerNamespace, source.Name, err))
 			}
 			matching = append(matching, parsed)

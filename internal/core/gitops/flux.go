@@ -101,7 +101,7 @@ func (o *FluxObject) whyNotOwner(w Workload) string {
 	case !o.lists(w):
 		return o.String() + " does not have the workload in its inventory"
 	case o.Remote:
-		return o.String() + " deploys to another cluster, that of its spec.kubeConfig"
+		return o.String() + " deploys to another cluster (spec.kubeConfig is set)"
 	default:
 		return ""
 	}
@@ -121,7 +121,7 @@ func (o *FluxObject) Active() *Hold {
 	case o.Deleting:
 		return hold(stored.OwnerDeleting, o.String()+" is being deleted")
 	case o.Suspended:
-		return hold(stored.OwnerSuspended, o.String()+" is suspended by its spec.suspend")
+		return hold(stored.OwnerSuspended, o.String()+" is suspended (spec.suspend); resume it to let the restart run")
 	default:
 		return nil
 	}
@@ -132,7 +132,7 @@ func (o *FluxObject) Active() *Hold {
 func (o *FluxObject) Synced() *Hold {
 	switch {
 	case o.Requested:
-		return hold(stored.SyncInProgress, o.String()+" was asked to reconcile and has not yet")
+		return hold(stored.SyncInProgress, o.String()+" has a pending reconcile request")
 	case o.Stalled.isTrue():
 		return hold(stored.OutOfSync, o.String()+" is stalled: "+o.Stalled.Reason+o.retryHint())
 	case o.applied():
@@ -172,7 +172,7 @@ func (o *FluxObject) retryHint() string {
 	if o.Stalled.Reason != retriesExceeded {
 		return ""
 	}
-	return fmt.Sprintf("; flux reconcile helmrelease %s --namespace %s --reset retries it", o.Name, o.Namespace)
+	return fmt.Sprintf("; to retry, run flux reconcile helmrelease %s --namespace %s --reset", o.Name, o.Namespace)
 }
 
 // cause returns the reason, and names the dependency if Flux waits for one.

@@ -64,7 +64,7 @@ func (a Availability) nowhere() string {
 	if len(a.Within) == 0 {
 		return "not in this cluster"
 	}
-	return "in none of the namespaces that KICK reads: " + strings.Join(a.Within, ", ")
+	return "not in any namespace that KICK reads: " + strings.Join(a.Within, ", ")
 }
 
 // Hold says why a restart has to wait for a tool.

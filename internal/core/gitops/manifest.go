@@ -58,20 +58,23 @@ func (h Hazard) String() string {
 	return h.Cause + ": " + h.Remedy
 }
 
-const dropEmptyKey = "leave the empty key out of the manifest, or apply server-side (Argo CD: ServerSideApply=true)"
+const dropEmptyKey = "remove the empty key from the manifest, or apply server-side (Argo CD: ServerSideApply=true)"
 
 var (
 	nullAnnotations = Hazard{
-		Cause:  "the manifest has an empty annotations: (null) on the Pod template, so a client-side apply removes KICK's stamp",
+		Cause: "the manifest has an empty annotations: (null) on the Pod template, so a client-side apply removes the restartedAt " +
+			"annotation that KICK sets",
 		Remedy: dropEmptyKey,
 	}
 	emptyAnnotations = Hazard{
-		Cause:  "the manifest has annotations: {} on the Pod template, so Argo CD takes KICK's stamp for drift that no sync mends",
+		Cause: "the manifest has annotations: {} on the Pod template, so Argo CD reports the restartedAt annotation that KICK sets as " +
+			"drift, and a sync does not fix it",
 		Remedy: dropEmptyKey,
 	}
 	declaredStamp = Hazard{
-		Cause:  "the manifest holds " + v1alpha1.RestartedAtAnnotation + ", so a deploy resets KICK's stamp and rolls the Pods again",
-		Remedy: "take that annotation out of the manifest in Git or the chart",
+		Cause: "the manifest contains " + v1alpha1.RestartedAtAnnotation + ", so a deploy resets the value that KICK set and restarts " +
+			"the Pods again",
+		Remedy: "remove that annotation from the manifest in Git or the chart",
 	}
 )
 

@@ -42,7 +42,7 @@ func (f *Facts) Owner(provider v1alpha1.GitOpsProvider) (Owner, *Hold) {
 		}
 		slices.Sort(names)
 		return nil, hold(stored.MultipleOwners,
-			"the workload has to have one owner and is listed by several: "+strings.Join(names, ", "))
+			"the restart waits until only one GitOps object manages the workload, but several list it: "+strings.Join(names, ", "))
 	}
 }
 
@@ -83,7 +83,7 @@ func (f *Facts) unavailable(provider v1alpha1.GitOpsProvider) *Hold {
 			return hold(stored.ProviderUnavailable, NotInstalled(tool.provider))
 		case tool.Presence == Unreadable:
 			return hold(stored.ProviderUnavailable,
-				fmt.Sprintf("the objects of %s cannot be read: %s", tool.provider, tool.Message))
+				fmt.Sprintf("KICK cannot read the %s resources, so the restart waits: %s", tool.provider, tool.Message))
 		}
 	}
 	return nil
@@ -91,7 +91,7 @@ func (f *Facts) unavailable(provider v1alpha1.GitOpsProvider) *Hold {
 
 // NotInstalled says that the API server does not serve the kinds of a tool.
 func NotInstalled(provider v1alpha1.GitOpsProvider) string {
-	return fmt.Sprintf("%s is not installed in this cluster: the API server does not serve its kinds", provider)
+	return fmt.Sprintf("%s is not installed in this cluster: the API server does not serve its CRDs", provider)
 }
 
 // unknown explains why none of the claims on the workload makes an owner.
@@ -111,9 +111,10 @@ func (f *Facts) unknown(provider v1alpha1.GitOpsProvider) string {
 	}
 	seen = append(seen, f.otherClaims(provider)...)
 	if len(seen) == 0 {
-		seen = []string{"nothing claims it"}
+		seen = []string{"it has no tracking label or annotation"}
 	}
-	return "the workload has no owner that could be asked: " + strings.Join(seen, "; ")
+	return "the policy's gitOps.provider makes the restart wait, but KICK cannot find the GitOps object that manages the " +
+		"workload: " + strings.Join(seen, "; ")
 }
 
 // argoClaims explains why the Applications that claim the workload do not own it.
@@ -131,11 +132,11 @@ func (f *Facts) argoClaims() []string {
 	id, parsed := ParseTrackingID(value)
 	switch {
 	case !parsed:
-		seen = append(seen, "its annotation tracking-id cannot be parsed")
+		seen = append(seen, "its tracking-id annotation cannot be parsed")
 	case !id.of(f.Workload):
-		seen = append(seen, "its annotation tracking-id is that of another object")
+		seen = append(seen, "its tracking-id annotation belongs to another object")
 	case len(seen) == 0:
-		seen = append(seen, fmt.Sprintf("its annotation tracking-id names the Application %s, which is %s", id.App, f.ArgoCD.nowhere()))
+		seen = append(seen, fmt.Sprintf("its tracking-id annotation names the Application %s, which is %s", id.App, f.ArgoCD.nowhere()))
 	}
 	return seen
 }
@@ -163,15 +164,15 @@ func (f *Facts) otherClaims(provider v1alpha1.GitOpsProvider) []string {
 	claims := FluxClaims(f.Workload)
 	switch {
 	case provider == v1alpha1.ProviderFlux && tracked:
-		seen = append(seen, "it carries the marks of Argo CD, which the policy does not ask")
+		seen = append(seen, "it has Argo CD's tracking annotation, but gitOps.provider is Flux")
 	case provider == v1alpha1.ProviderArgoCD && len(claims) > 0:
-		seen = append(seen, "it carries the marks of Flux, which the policy does not ask")
+		seen = append(seen, "it has Flux's labels, but gitOps.provider is ArgoCD")
 	}
 	if name := f.Workload.Labels[resourceSetName]; name != "" {
-		seen = append(seen, "it is applied by the ResourceSet "+name+" of Flux Operator, which cannot be asked")
+		seen = append(seen, "it is applied by the ResourceSet "+name+" of Flux Operator, which KICK does not support")
 	}
 	if f.Workload.Labels["app.kubernetes.io/managed-by"] == "Helm" && len(claims) == 0 && !tracked {
-		seen = append(seen, "it was installed by Helm alone")
+		seen = append(seen, "it was installed directly with Helm")
 	}
 	return seen
 }

@@ -46,12 +46,13 @@ func (r Release) Hold(q Question) *Hold {
 	case r.ByRequest:
 		return r.Reported
 	case !r.Supplied:
-		return &Hold{Wait: stored.HelmInProgress, Message: "KICK has yet to read the records of the Helm release " + r.String()}
+		return &Hold{Wait: stored.HelmInProgress, Message: "waiting until KICK has read the records of the Helm release " + r.String()}
 	}
 	if last := len(r.Revisions) - 1; r.running(last, q) && !r.applied(last) {
 		end := r.Newest().WrittenAt.Add(q.Deadline)
 		return &Hold{stored.HelmInProgress, fmt.Sprintf(
-			"Helm is %s the release %s (revision %d) and has yet to apply its manifests; if it hangs, the revision counts as failed at %s",
+			"Helm is %s the release %s (revision %d) and has not applied its manifests yet, so the restart waits; if Helm hangs, KICK treats "+
+				"the revision as failed at %s",
 			activities[r.Newest().Status], r.ID, r.Newest().Number, end.UTC().Format(time.RFC3339)), end}
 	}
 	for _, source := range q.Brings.Newest() {
@@ -246,8 +247,8 @@ func (r Release) rejection(source deps.Source, failed *Revision) string {
 	if failed.Pending() {
 		outcome = "was never finished"
 	}
-	return fmt.Sprintf("the change of %s %s belongs to revision %d of the Helm release %s, which %s; a restart would run the old code "+
-		"with the new settings. Upgrade again, restore the %s, or run kubectl kick restart",
+	return fmt.Sprintf("the change to %s %s is part of revision %d of the Helm release %s, which %s; a restart would run the old code "+
+		"with the new settings, so KICK waits; upgrade the release again, restore the %s, or run kubectl kick restart",
 		source.Kind, source.Name, failed.Number, r.ID, outcome, source.Kind)
 }
 
@@ -259,7 +260,7 @@ func (r Release) unreadable(needed []Revision, now time.Time) *Hold {
 		}
 		if end := revision.Record.FaultSince.Add(faultPatience); now.Before(end) {
 			return &Hold{stored.HelmInProgress, fmt.Sprintf(
-				"KICK cannot read the record of revision %d of the Helm release %s: %s; it stops waiting for that revision at %s",
+				"KICK cannot read the record of revision %d of the Helm release %s: %s; the restart waits for that revision until %s",
 				revision.Number, r.ID, revision.Record.Fault, end.UTC().Format(time.RFC3339)), instant.Earliest(end, now.Add(RetryAfter))}
 		}
 	}

@@ -25,7 +25,7 @@ type Evidence struct {
 // In describes the main obstacle, empty if the evidence shows none.
 func In(evidence Evidence, now time.Time) string {
 	if evidence.Refusal != "" {
-		return "its Pods are refused: " + evidence.Refusal
+		return "new Pods cannot be created: " + evidence.Refusal
 	}
 	first, others := evidence.heldUp(now)
 	if first == nil {
@@ -77,11 +77,11 @@ func holdsUp(pod *corev1.Pod, now time.Time) bool {
 func (e Evidence) why(pod *corev1.Pod) string {
 	switch scheduled := rollout.Condition(pod, corev1.PodScheduled); {
 	case pod.DeletionTimestamp != nil && len(pod.Finalizers) > 0:
-		return fmt.Sprintf("does not go: it waits for the finalizer %s", pod.Finalizers[0])
+		return fmt.Sprintf("is stuck terminating: it waits for the finalizer %s", pod.Finalizers[0])
 	case pod.DeletionTimestamp != nil:
-		return fmt.Sprintf("does not go within its grace period; its node is %s", pod.Spec.NodeName)
+		return fmt.Sprintf("is still terminating after its grace period, on node %s", pod.Spec.NodeName)
 	case scheduled.Status == corev1.ConditionFalse:
-		return "waits for a node: " + cmp.Or(scheduled.Message, scheduled.Reason)
+		return "cannot be scheduled: " + cmp.Or(scheduled.Message, scheduled.Reason)
 	}
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		if trouble := troubleOf(&status); trouble != "" {
@@ -95,13 +95,14 @@ func (e Evidence) why(pod *corev1.Pod) string {
 func (e Evidence) whyQuiet(pod *corev1.Pod) string {
 	if !begun(pod) {
 		if event := e.lastWarning(pod); event != nil {
-			return fmt.Sprintf("waits for its containers to be created: %s: %s", event.Reason, event.Message)
+			return fmt.Sprintf("is waiting for its containers to be created: %s: %s", event.Reason, event.Message)
 		}
 		if claim, other := e.claimedElsewhere(pod); other != nil {
-			return fmt.Sprintf("waits for its containers to be created, perhaps for the volume claim %s, which Pod %s uses on node %s: "+
-				"a ReadWriteOnce volume is for one node, so the strategy Recreate would help", claim, other.Name, other.Spec.NodeName)
+			return fmt.Sprintf("is waiting for its containers to be created, possibly because Pod %[2]s uses the PersistentVolumeClaim %[1]s "+
+				"on node %[3]s: only one node can mount a ReadWriteOnce volume, so the Recreate strategy would help",
+				claim, other.Name, other.Spec.NodeName)
 		}
-		return "waits for its containers to be created"
+		return "is waiting for its containers to be created"
 	}
 	for i := range pod.Status.InitContainerStatuses {
 		if status := &pod.Status.InitContainerStatuses[i]; status.State.Running != nil && !isSidecar(pod, status.Name) {
@@ -109,9 +110,9 @@ func (e Evidence) whyQuiet(pod *corev1.Pod) string {
 		}
 	}
 	if ready := rollout.Condition(pod, corev1.PodReady); ready.Message != "" {
-		return "runs and is not ready: " + ready.Message
+		return "is running but not ready: " + ready.Message
 	}
-	return "runs and is not ready"
+	return "is running but not ready"
 }
 
 // expected are the reasons to wait that every container has at its start.
@@ -133,11 +134,11 @@ func troubleOf(status *corev1.ContainerStatus) string {
 	case waiting == nil || slices.Contains(expected, waiting.Reason):
 		return ""
 	case last != "":
-		return last + " and waits: " + waiting.Reason
+		return last + " and is waiting: " + waiting.Reason
 	case waiting.Message != "" && slices.Contains(quotable, waiting.Reason):
-		return fmt.Sprintf("waits: %s: %s", waiting.Reason, waiting.Message)
+		return fmt.Sprintf("is waiting: %s: %s", waiting.Reason, waiting.Message)
 	default:
-		return "waits: " + waiting.Reason
+		return "is waiting: " + waiting.Reason
 	}
 }
 

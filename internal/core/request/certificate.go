@@ -58,13 +58,13 @@ func (d decision) lastingFrom(status *v1alpha1.KickRequestStatus) time.Time {
 
 // danger says how a wait endangers the running certificate, and from when on. It is empty if the wait ends in time.
 func (d decision) danger(gate *v1alpha1.Gate) (from time.Time, danger string) {
-	const held = ", and its renewal waits for this restart"
+	const held = ", and they get the renewed certificate only with this restart"
 	endsAt, opensAt := d.Certificate.EndsAt.Time, stored.TimeOf(cmp.Or(gate.RequeueAt, gate.EndsAt))
 	switch {
 	case !opensAt.IsZero() && opensAt.Before(endsAt):
 		return time.Time{}, ""
 	case gate.Reason == v1alpha1.ReasonOutsideSchedule, gate.Reason == v1alpha1.ReasonNeverOpens:
-		return time.Time{}, ", before the schedule opens; set schedule.expiry, or restart with an override"
+		return time.Time{}, ", before the schedule opens; set schedule.expiry in the policy, or run kubectl kick restart --override"
 	case !opensAt.IsZero():
 		return time.Time{}, held
 	default:
@@ -75,6 +75,6 @@ func (d decision) danger(gate *v1alpha1.Gate) (from time.Time, danger string) {
 // runsOn continues a message with the running certificate.
 func (d decision) runsOn() string {
 	running := d.Certificate
-	return fmt.Sprintf("; the Pods run on a certificate of %s %s that ends at %s",
+	return fmt.Sprintf("; the Pods use a certificate from %s %s that expires at %s",
 		running.Kind, running.Name, running.EndsAt.UTC().Format(time.RFC3339))
 }

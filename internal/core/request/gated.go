@@ -99,10 +99,10 @@ func (r restart) hold(block *gate.Block, input gate.Input) Step {
 	message := block.Message
 	overrideIgnored := r.asksForOverride() && !r.override
 	if block.Overridable && overrideIgnored {
-		message += "; spec.manual.override is ignored, because KICK runs without the webhook that checks the right to it"
+		message += "; spec.manual.override is ignored, because KICK runs without the webhook that checks the permission to override"
 	}
 	if block.ForCertificate {
-		message += r.runsOn() + ", so schedule.expiry lets the restart pass at " + block.OpensAt
+		message += r.runsOn() + ", so schedule.expiry lets the restart bypass the schedule at " + block.OpensAt
 	}
 	step := Step{Status: r.status(block.Phase, block.Reason, message), RecheckAt: block.RecheckAt}
 	step.Status.Gate = &v1alpha1.Gate{

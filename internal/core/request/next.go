@@ -111,11 +111,13 @@ func (d decision) act() Step {
 	case assess.Unmanaged:
 		return d.endUnmanaged()
 	case assess.Sourceless:
-		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "the workload consumes no source that a policy covers")
+		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "the workload does not use any Secret or ConfigMap that "+
+			"its policies watch, so there is nothing to restart it for")
 	case assess.Unread:
-		return d.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "the sources are being read")
+		return d.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "KICK is reading the workload's Secrets and ConfigMaps for "+
+			"the first time")
 	case assess.WithdrawnAfterFailure: // It fails again, or KICK would repeat a restart that was rolled back.
-		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)+", and the restart before it had failed")
+		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)+", and the previous restart had failed")
 	case assess.Stale:
 		return restartOf(d).try()
 	case assess.Overtaking:
@@ -129,14 +131,15 @@ func (d decision) act() Step {
 	case assess.Paused:
 		return d.awaitResume()
 	case assess.OtherRollout:
-		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, awaited(d.facts))
+		return d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress,
+			"waiting for the workload's current rollout to finish: "+awaited(d.facts))
 	case assess.Blocked:
 		return d.wait(stored.RolloutBlocked.Phase, stored.RolloutBlocked.Reason, d.impasse())
 	case assess.OwnRollout:
 		return d.follow()
 	case assess.PausedMidway:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPaused,
-			"the restart is on the Pod template of a paused Deployment; it goes on when the Deployment is resumed")
+			"the Deployment was paused during the restart; run kubectl rollout resume to let the restart continue")
 	case assess.AwaitingReplacement:
 		return d.awaitReplacement()
 	case assess.Stalling:
@@ -173,7 +176,7 @@ func (d decision) retain() Step {
 }
 
 func (d decision) endUnmanaged() Step {
-	return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "no policy selects the workload")
+	return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "no policy selects the workload, so KICK will not restart it")
 }
 
 func (d decision) endWell() Step {
@@ -217,7 +220,7 @@ func (d decision) follow() Step {
 	case d.Impasse != assess.Impasse{}:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRolloutBlocked, d.impasse())
 	case d.Progress.Followed:
-		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, awaited(d.facts))
+		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, "the Pods are being replaced: "+awaited(d.facts))
 	default:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, "the Pods are being replaced")
 	}
@@ -225,9 +228,10 @@ func (d decision) follow() Step {
 
 // soak waits for the new Pods of a canary to last. Pods in a crash loop are ready for moments, which does not end the warning.
 func (d decision) soak() Step {
-	message := fmt.Sprintf("this workload is a canary, so its new Pods have to stay ready for %s", d.facts.Scope.CanarySoak())
+	message := fmt.Sprintf("this workload is a canary, so its new Pods have to stay ready for %s (the soak time) before other "+
+		"workloads restart", d.facts.Scope.CanarySoak())
 	if pod := d.Soak.Restarted; pod != "" {
-		message += "; a container of Pod " + pod + " has restarted, so that time starts again"
+		message += "; a container of Pod " + pod + " has restarted, so the soak time starts again"
 	}
 	switch {
 	case d.Stamp != assess.OnTemplate || !d.Stage.Executing():
@@ -241,7 +245,7 @@ func (d decision) soak() Step {
 
 // drain waits for old Pods that shut down.
 func (d decision) drain() (step Step) {
-	message := fmt.Sprintf("old Pods that are still shutting down: %d", len(d.Leaving.Pods))
+	message := "waiting for " + words.Count(len(d.Leaving.Pods), "old Pod", "old Pods") + " to finish shutting down"
 	switch {
 	case !d.Ending.Restarted():
 		step = d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonRolloutInProgress, message)
@@ -259,22 +263,23 @@ func (d decision) drain() (step Step) {
 // awaitResume waits for somebody to resume a paused Deployment, which is never stamped.
 func (d decision) awaitResume() Step {
 	step := d.wait(v1alpha1.PhaseWaitingForRollout, v1alpha1.ReasonPaused,
-		"the Deployment is paused; the restart is decided when it is resumed")
+		"the Deployment is paused; after kubectl rollout resume, KICK restarts it if its Pods are still stale")
 	step.Status.Progress = nil
 	return d.warnOfCertificate(step)
 }
 
 func (d decision) awaitReplacement() Step {
-	message := "stamped, waiting for manual Pod replacement: the update strategy is OnDelete"
+	message := "KICK has set the restartedAt annotation, but the update strategy is OnDelete: delete the old Pods to finish the restart"
 	if !d.Rollout.Complete {
-		message = "Pods are being replaced by hand: " + d.Rollout.Message
+		message = "the update strategy is OnDelete, so the restart finishes when you have deleted all old Pods: " + d.Rollout.Message
 	}
 	return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonAwaitingManualReplacement, message)
 }
 
 // takeBack stops a restart that stalls the controller of Argo Rollouts. The gate holds the next one for the same reason.
 func (d decision) takeBack() Step {
-	step := d.wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked, "KICK takes its restart back: "+d.facts.Eviction.Stalled())
+	step := d.wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked, "KICK is cancelling its restart by removing "+
+		"spec.restartAt: "+d.facts.Eviction.Stalled())
 	step.TakeBack = true
 	return step
 }
@@ -282,7 +287,8 @@ func (d decision) takeBack() Step {
 func (d decision) giveUp() Step {
 	if pod := d.Soak.Restarted; pod != "" {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded, fmt.Sprintf(
-			"the new Pods of this canary have never stayed ready for %s: a container of Pod %s restarts", d.facts.Scope.CanarySoak(), pod))
+			"the new Pods of this canary never stayed ready for the soak time of %s: a container of Pod %s keeps restarting",
+			d.facts.Scope.CanarySoak(), pod))
 	}
 	if d.Rollout.Failed && d.Rollout.Evicts {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Rollout has not replaced its Pods: "+awaited(d.facts))
@@ -291,7 +297,8 @@ func (d decision) giveUp() Step {
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutFailed, "the Deployment exceeded its progress deadline: "+awaited(d.facts))
 	}
 	return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonRolloutDeadlineExceeded,
-		fmt.Sprintf("the rollout has come no further for %s: %s", d.facts.Scope.RolloutDeadline(), awaited(d.facts)))
+		fmt.Sprintf("the rollout has made no progress for %s (the policy's rolloutDeadline): %s",
+			d.facts.Scope.RolloutDeadline(), awaited(d.facts)))
 }
 
 // move describes the decision to the history.

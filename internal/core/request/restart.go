@@ -85,8 +85,8 @@ func (r restart) pass(input gate.Input) Step {
 	case r.Rollout.Paused:
 		return r.awaitResume()
 	case len(facts.Unread)+len(facts.Unobserved) > 0: // Another source may have changed too, or lack a key that new Pods need.
-		unread := cmp.Or(strings.Join(facts.Unread, ", "), "new sources")
-		step := r.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "reading "+unread)
+		unread := cmp.Or(strings.Join(facts.Unread, ", "), "the Secrets and ConfigMaps that are new to KICK")
+		step := r.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "the restart waits until KICK has read "+unread)
 		step.RecheckAt = r.now.Add(readPause)
 		return step
 	case !facts.Live:

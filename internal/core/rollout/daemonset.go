@@ -24,7 +24,7 @@ func OfDaemonSet(set *appsv1.DaemonSet) State {
 	}
 	switch {
 	case status.ObservedGeneration < set.Generation:
-		state.Message = "the DaemonSet controller has not seen the present spec yet"
+		state.Message = "the DaemonSet controller has not observed the current spec yet"
 		return state
 	case state.OnDelete:
 		state.Complete = true

@@ -26,7 +26,7 @@ func OfDeployment(deployment *appsv1.Deployment) State {
 	state.Replicas, state.Surges = desired, deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType
 	state.Keeps = deploymentKeeps(&deployment.Spec.Strategy, desired)
 	if status.ObservedGeneration < deployment.Generation {
-		state.Message = "the Deployment controller has not seen the present spec yet"
+		state.Message = "the Deployment controller has not observed the current spec yet"
 		return state
 	}
 	state.failed(status.Conditions)

@@ -26,7 +26,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 	}
 	switch {
 	case status.ObservedGeneration < set.Generation:
-		state.Message = "the StatefulSet controller has not seen the present spec yet"
+		state.Message = "the StatefulSet controller has not observed the current spec yet"
 		return state
 	case status.Replicas < desired:
 		state.Message = fmt.Sprintf("%d of %d replicas exist", status.Replicas, desired)
@@ -34,7 +34,7 @@ func OfStatefulSet(set *appsv1.StatefulSet) State {
 		state.Complete = true
 		return state
 	case state.Partial && status.Replicas > desired: // Surplus Pods are about to go and must not cause a restart.
-		state.Message = words.Count(status.Replicas-desired, "replica too many is", "replicas too many are") + " still running"
+		state.Message = words.Count(status.Replicas-desired, "surplus replica is", "surplus replicas are") + " still running"
 	case status.UpdatedReplicas < due:
 		state.Message = fmt.Sprintf("%d of %d replicas are updated", status.UpdatedReplicas, due) + ordered(set)
 	case status.ReadyReplicas < desired:
@@ -57,7 +57,7 @@ func ordered(set *appsv1.StatefulSet) string {
 	if set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement || set.Status.ReadyReplicas >= ptr.Deref(set.Spec.Replicas, 1) {
 		return ""
 	}
-	return "; a Pod that does not get ready holds up the others and its own update until somebody deletes it"
+	return "; a Pod that never becomes ready blocks the update of all Pods, including itself, until you delete it"
 }
 
 // partition is the ordinal below which Pods keep their older template.

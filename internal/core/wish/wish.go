@@ -84,13 +84,13 @@ func (w Wish) Manual(r *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
 	if held := r.Spec.Manual; held != nil && (held.RequestedAt.After(w.At) || held.Override && stored.WishWaits(r)) {
 		return held
 	}
-	reason := "redirected by the guard"
+	reason := "redirected by the restart webhook"
 	switch held := r.Spec.Manual; {
 	case held == nil || held.Reason == "" || !stored.WishWaits(r):
-	case strings.HasPrefix(held.Reason, reason):
+	case strings.HasPrefix(held.Reason, "redirected by the "): // Earlier versions wrote "the guard".
 		reason = held.Reason
 	default: // The history would lose the reason of the waiting restart.
-		reason = fmt.Sprintf("%s; %.200s had asked: %.700s", reason, held.RequestedBy, held.Reason)
+		reason = fmt.Sprintf("%s; earlier request by %.200s: %.700s", reason, held.RequestedBy, held.Reason)
 	}
 	return &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(w.At), RequestedBy: w.By, Reason: reason}
 }
