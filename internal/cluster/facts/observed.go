@@ -72,7 +72,7 @@ func (g *Gathering) observe(reference deps.Reference, metadata *metav1.PartialOb
 		observed.Unread = append(observed.Unread, fmt.Sprintf("the %s %s", name.Kind, name.Name))
 	}
 	if record.Emptied && reference.Required {
-		observed.Missing = append(observed.Missing, fmt.Sprintf("the data of the %s %s, which was emptied", name.Kind, name.Name))
+		observed.Missing = append(observed.Missing, fmt.Sprintf("the data of the emptied %s %s", name.Kind, name.Name))
 	} else if lacks := record.Lacks(reference); lacks != "" {
 		observed.Missing = append(observed.Missing, missingKey(lacks, name))
 	} else if record.Keys == nil && len(reference.RequiredKeys) > 0 {

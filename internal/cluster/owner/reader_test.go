@@ -83,7 +83,7 @@ func TestAnOwnerOutsideTheNamespacesIsNotReportedAsMissing(t *testing.T) {
 	web.Object().SetLabels(map[string]string{"kustomize.toolkit.fluxcd.io/name": "shop", "kustomize.toolkit.fluxcd.io/namespace": "flux-system"})
 	for _, provider := range []v1alpha1.GitOpsProvider{v1alpha1.ProviderArgoCD, v1alpha1.ProviderFlux} {
 		facts := b.Facts(t.Context(), web, []v1alpha1.GitOpsProvider{provider})
-		if _, hold := facts.Owner(provider); !strings.Contains(hold.Message, "in none of the namespaces that KICK reads: shop") {
+		if _, hold := facts.Owner(provider); !strings.Contains(hold.Message, "not in any namespace that KICK reads: shop") {
 			t.Errorf("%s: %s", provider, hold.Message)
 		}
 	}
@@ -92,7 +92,7 @@ func TestAnOwnerOutsideTheNamespacesIsNotReportedAsMissing(t *testing.T) {
 	if hold != nil {
 		t.Fatal(hold.Message)
 	}
-	if hold := owner.Windows(time.Now(), false); hold == nil || !strings.Contains(hold.Message, "in none of the namespaces that KICK reads: shop") {
+	if hold := owner.Windows(time.Now(), false); hold == nil || !strings.Contains(hold.Message, "not in any namespace that KICK reads: shop") {
 		t.Errorf("the project: %+v", hold)
 	}
 }
@@ -105,7 +105,7 @@ func TestAForbiddenKindIsUnreadableUntilPermitted(t *testing.T) {
 	b.eventually("the missing right is named", func() bool {
 		b.looks()
 		now := b.watches.availability(v1alpha1.ProviderArgoCD)
-		return now.Presence == gitops.Unreadable && strings.Contains(now.Message, "may not list or watch appprojects.argoproj.io")
+		return now.Presence == gitops.Unreadable && strings.Contains(now.Message, "does not have permission to list or watch appprojects.argoproj.io")
 	})
 	b.mu.Lock()
 	b.refused["appprojects"] = false

@@ -46,8 +46,8 @@ func TestNodesAreReadOnlyIfPermitted(t *testing.T) {
 		down, unseen          string
 	}{
 		"in the whole cluster":       {down: "gone silent"},
-		"without the right to do so": {forbidden: true, unseen: "right to get nodes"},
-		"in some namespaces":         {namespaced: true, unseen: "some namespaces only"},
+		"without the right to do so": {forbidden: true, unseen: "permission to get nodes"},
+		"in some namespaces":         {namespaced: true, unseen: "limited to some namespaces"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			asked := 0

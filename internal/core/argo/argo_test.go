@@ -152,12 +152,12 @@ func TestWhatKeepsTheControllerFromEvicting(t *testing.T) {
 	}{
 		"nothing":         {`{}`, "oooo", []disruption.Budget{budget("one", "web", 3), budget("other", "api", 4)}, ""},
 		"two budgets":     {`{}`, "oooo", []disruption.Budget{budget("two", "web", 1), budget("one", "web", 1)}, "one, two select the same"},
-		"never any room":  {`{}`, "oooo", []disruption.Budget{budget("one", "web", 4)}, "one permits no eviction"},
+		"never any room":  {`{}`, "oooo", []disruption.Budget{budget("one", "web", 4)}, "one allows no disruptions"},
 		"a crashing Pod":  {`{}`, "ooOo", nil, "do not recover: web-2"},
 		"room beside it":  {`{"spec":{"strategy":{"canary":{"maxUnavailable":"50%"}}}}`, "ooOo", nil, ""},
 		"a missing Pod":   {`{}`, "ooo", nil, "do not exist"},
 		"an invalid spec": {`{"status":{"conditions":[{"type":"InvalidSpec","status":"True"}]}}`, "oooo", nil, "InvalidSpec"},
-		"no controller":   {`{"metadata":{"generation":3}}`, "oooo", nil, "has not seen"},
+		"no controller":   {`{"metadata":{"generation":3}}`, "oooo", nil, "has not observed"},
 	} {
 		got := (&argo.Eviction{Rollout: rolloutOf(t, tc.rollout, 4), Pods: podsOf(tc.pods), Budgets: tc.budgets}).Blocked()
 		if !strings.Contains(got, tc.want) || (got == "") != (tc.want == "") {
@@ -174,7 +174,7 @@ func TestWhenNoPodWouldServe(t *testing.T) {
 	}{
 		"four replicas":        {`{}`, []int32{4}, ""},
 		"one replica":          {`{"spec":{"replicas":1,"strategy":{"canary":{"maxUnavailable":0}}}}`, []int32{1}, "the Rollout has one Pod"},
-		"all at once":          {`{"spec":{"strategy":{"canary":{"maxUnavailable":"100%"}}}}`, []int32{4}, "evict 4 at once"},
+		"all at once":          {`{"spec":{"strategy":{"canary":{"maxUnavailable":"100%"}}}}`, []int32{4}, "evict 4 at a time"},
 		"a canary in the pool": {`{"spec":{"strategy":{"canary":{}}},"status":{"currentPodHash":"b"}}`, []int32{3, 1}, ""},
 		"a routed canary": {
 			`{"spec":{"strategy":{"canary":{"trafficRouting":{}}}},"status":{"currentPodHash":"b"}}`, []int32{4, 1}, "web-b has one Pod",

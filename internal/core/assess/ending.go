@@ -98,7 +98,7 @@ func (a Assessment) Sentence() string {
 		sentence = "apart from Secrets, " + sentence + "; " + unverified
 	}
 	if pods := a.Except.Unready; len(pods) > 0 {
-		sentence += "; some Pods are not ready, but they were already down before the restart or were added after it: " + words.Some(pods)
+		sentence += "; these Pods were already down before the restart or were added after it, and are not ready: " + words.Some(pods)
 	}
 	return sentence
 }

@@ -131,8 +131,8 @@ func templateUse(s *subject) string {
 	said, remedy := fmt.Sprintf("Flagger runs this workload's Pod template as %s, and rolls out changes to the Secrets and ConfigMaps "+
 		"that it tracks", user.ID), "labels"
 	if user.Kind == v1alpha1.ArgoRollout {
-		said, remedy = fmt.Sprintf("the Rollout %s uses this Deployment's Pod template", user.Name), "labels, and discovery.kinds has to "+
-			"list Rollout"
+		said, remedy = fmt.Sprintf("the Rollout %s uses this Deployment's Pod template", user.Name),
+			"labels, and discovery.kinds has to list Rollout"
 		if keepsOwnPods(s) {
 			said += " (the Deployment has Pods too: scale it to zero, or delete them after each change)"
 		}

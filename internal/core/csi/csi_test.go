@@ -211,7 +211,7 @@ func TestStatusesThatHideARotationAreADoubtAndNoRestart(t *testing.T) {
 	recreated := mounted("b", 1)
 	recreated.CreatedAt = at(6)
 	for says, second := range map[string]csi.Status{
-		"": mounted("b", 1), "different versions": mounted("b", 2), "Pod b is younger than its container": recreated,
+		"": mounted("b", 1), "different versions": mounted("b", 2), "Pod b is newer than the Pod's container": recreated,
 	} {
 		found := judge(of(pod("a", 0, 5), pod("b", 0, 5)), mounted("a", 1), second)
 		doubts := strings.Join(csi.Doubts([]csi.Finding{found}), "")

@@ -34,7 +34,7 @@ func TestATypoInADeclarationSaysWhatToWrite(t *testing.T) {
 		{set{deps.ExtraSources: "shop/licence"}, nil, "without a namespace", 0},
 		{set{deps.ExtraSources: "secret/shop/licence"}, nil, "has a namespace", 0},
 		{set{deps.ExtraSources: "secret/tls-.*"}, nil, "without a pattern", 0},
-		{set{deps.ExtraSources: "secret/"}, nil, "has no valid name", 0},
+		{set{deps.ExtraSources: "secret/"}, nil, "has an invalid name", 0},
 		{set{deps.ExtraSources: "secret/" + strings.Repeat("x", 9000)}, nil, "x…", 0},
 		{set{deps.ExtraSources: strings.Repeat("cm/a,", 501)}, nil, "only the first 500", 500},
 		{set{"kick.dev/extra-source": "cm/a"}, nil, "write kick.dev/extra-sources", 0},

@@ -29,10 +29,10 @@ func argoRelease(input Input) *Block {
 		block.Message += "the stable Pods keep the old value until a promotion replaces them"
 	}
 	if len(input.Brings) > 1 {
-		block.Message += "; earlier changes wait too, because a restart delivers all changes at once"
+		block.Message += "; earlier changes wait too, because a restart delivers all changes together"
 	}
-	block.Message += "; a later change to any of its Secrets or ConfigMaps, or kubectl kick restart, restarts all Pods with the " +
-		"current values"
+	block.Message += "; a later change to any of the Rollout's Secrets or ConfigMaps, or kubectl kick restart, restarts all Pods with " +
+		"the current values"
 	return block
 }
 

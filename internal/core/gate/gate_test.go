@@ -127,19 +127,19 @@ func TestMessagesForSchedulesThatHaveToBeOpenTogether(t *testing.T) {
 		says     string
 	}{
 		"one": {
-			[]policy.Policy{nights}, "outside the schedule of policy nights, which opens at 2026-08-07T02:00:00Z",
+			[]policy.Policy{nights}, "waiting for the schedule of policy nights, which opens at 2026-08-07T02:00:00Z",
 		},
 		"two that are open together on Sundays": {
 			[]policy.Policy{nights, policyOf("sundays", false, allow("0 3 * * 0", ""))},
-			"outside the schedule of policy nights, sundays; all schedules that hold for the workload are open at 2026-08-09T03:00:00Z",
+			"waiting for the schedule of policy nights, sundays; all schedules that apply to the workload are open at 2026-08-09T03:00:00Z",
 		},
 		"two that are never open together": {
 			[]policy.Policy{policyOf("days", false, allow("0 12 * * *", "")), nights},
-			"the schedules of policies days, nights are not open at the same time within the next 366 days",
+			"the schedules of policies days, nights are not open at the same time within the next 366 days; change the windows, or run kubectl kick restart --override",
 		},
 		"one of two that never opens": {
 			[]policy.Policy{nights, policyOf("shut", false, deny("* * * * *"), allow("0 2 30 2 *", ""))},
-			"the schedule of policy shut does not open within the next 366 days",
+			"the schedule of policy shut does not open within the next 366 days; change the windows, or run kubectl kick restart --override",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -78,11 +78,9 @@ func pollLoop(class deps.Source, rounds []round, input Input) *Block {
 		return nil
 	}
 	return timed(stored.VersionsKeepChanging, input.Brings[class].Add(severalPolls), fmt.Sprintf("the secret versions of the "+
-		"SecretProviderClass %s changed again right after two restarts, so KICK stops restarting until they stay the same for %s; if "+
-		"they change at "+
-		"every poll (dynamic secrets, or Vault objects without secretKey), fix the SecretProviderClass or remove secretsStoreCSI: "+
-		"Follow from the "+
-		"policy; kubectl kick restart still works", class.Name, severalPolls))
+		"SecretProviderClass %s changed again right after two restarts, so KICK stops restarting until they stay the same for %s; "+
+		"if they change at every poll (dynamic secrets, or Vault objects without secretKey), fix the SecretProviderClass or remove "+
+		"secretsStoreCSI: Follow from the policy; kubectl kick restart still works", class.Name, severalPolls))
 }
 
 // writeLoop recognizes a source that the restart itself changes, as when the Pods write it at their start.

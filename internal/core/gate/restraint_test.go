@@ -52,7 +52,7 @@ func TestRestraint(t *testing.T) {
 		"a stamp that is written again": {policy: spaced(), input: gate.Input{Last: ago(10)}},
 		"a restart just now": {
 			policy: spaced(), input: gate.Input{Latest: changed, Last: ago(10)},
-			reason: v1alpha1.ReasonMinInterval, until: 20 * time.Second, says: "30s later",
+			reason: v1alpha1.ReasonMinInterval, until: 20 * time.Second, says: "interval of 30s",
 		},
 		"the interval doubles while sources flap": {
 			policy: spaced(), input: gate.Input{
@@ -62,7 +62,7 @@ func TestRestraint(t *testing.T) {
 		},
 		"and ends at five minutes": {
 			policy: spaced(), input: gate.Input{Latest: changed, Last: flapping(290, 4000)},
-			reason: v1alpha1.ReasonMinInterval, until: 10 * time.Second, says: "5m0s later",
+			reason: v1alpha1.ReasonMinInterval, until: 10 * time.Second, says: "interval of 5m0s",
 		},
 		"KICK looks again when the sources have paused": {
 			policy: spaced(), input: gate.Input{Latest: changed, Last: flapping(10, 3)},
@@ -81,7 +81,7 @@ func TestRestraint(t *testing.T) {
 		},
 		"a dry run, and what would hold it back otherwise": {
 			policy: dryPolicy(), input: gate.Input{Stale: true},
-			reason: v1alpha1.ReasonDryRun, says: "held back by OutsideSchedule too",
+			reason: v1alpha1.ReasonDryRun, says: "also blocked by OutsideSchedule",
 		},
 		"a dry run of Pods that are not stale": {
 			policy: dryPolicy(), reason: v1alpha1.ReasonOutsideSchedule, until: 14 * time.Hour,

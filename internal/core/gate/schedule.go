@@ -46,10 +46,10 @@ func outsideSchedule(input Input) *Block {
 		if len(schedules) > 1 && slices.ContainsFunc(closed.Policies, opensEarlier) {
 			which = "; all schedules that apply to the workload are open"
 		}
-		block.Message = fmt.Sprintf("the restart waits for the schedule of policy %s%s at %s", names, which, block.OpensAt)
+		block.Message = fmt.Sprintf("waiting for the schedule of policy %s%s at %s", names, which, block.OpensAt)
 	default: // The search ran out of effort.
 		block.RecheckAt = opening.At
-		block.Message = fmt.Sprintf("the restart waits for the schedule of policy %s; KICK has not found the next open window yet and "+
+		block.Message = fmt.Sprintf("waiting for the schedule of policy %s; KICK has not found the next open window yet and "+
 			"keeps searching", names)
 	}
 	for _, p := range closed.Policies {
@@ -76,8 +76,8 @@ func whyScheduleAllows(input Input) string {
 	for _, p := range input.Scope.Policies {
 		windows += len(p.Schedule.Windows())
 		if !p.Schedule.Open(input.Now) {
-			return "closed, but schedule.expiry bypasses it because the certificate " +
-				"expires at " + input.CertificateEndsAt.UTC().Format(time.RFC3339)
+			return "closed, but schedule.expiry bypasses it because the certificate expires at " +
+				input.CertificateEndsAt.UTC().Format(time.RFC3339)
 		}
 		if closing, found := p.Schedule.NextClosing(input.Now, until); closing.Before(until) {
 			until, closes = closing, found

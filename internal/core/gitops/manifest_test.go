@@ -26,9 +26,9 @@ func TestAManifestShowsWhatWorksAgainstTheStamp(t *testing.T) {
 		"null, by now server-side":   {`"annotations":null`, gitops.Writer{Manager: "argocd-controller", Applies: true}, ""},
 		"an empty map":               {`"annotations":{}`, argoCD, "{}"},
 		"an empty map by kubectl":    {`"annotations":{}`, kubectl, ""},
-		"a stamp in the last apply":  {stamped, argoCD, "holds"},
-		"a stamp that Flux applies":  {``, gitops.Writer{Manager: "kustomize-controller", Applies: true, HoldsStamp: true}, "holds"},
-		"a stamp that Helm 3 writes": {``, gitops.Writer{Manager: "helm", HoldsStamp: true}, "holds"},
+		"a stamp in the last apply":  {stamped, argoCD, "contains"},
+		"a stamp that Flux applies":  {``, gitops.Writer{Manager: "kustomize-controller", Applies: true, HoldsStamp: true}, "contains"},
+		"a stamp that Helm 3 writes": {``, gitops.Writer{Manager: "helm", HoldsStamp: true}, "contains"},
 		"a restart by hand":          {``, gitops.Writer{Manager: "kubectl-rollout", HoldsStamp: true}, ""},
 	} {
 		got := gitops.Manifest{

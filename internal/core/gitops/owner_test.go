@@ -58,7 +58,7 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 			facts: argo(application(), application(other("shop2"))), workload: web,
 			want: "MultipleOwners: Application argocd/shop, Application argocd/shop2",
 		},
-		"nothing claims it": {facts: argo(), workload: web, want: "OwnerUnknown: nothing claims it"},
+		"nothing claims it": {facts: argo(), workload: web, want: "OwnerUnknown: it has no tracking label or annotation"},
 		"the Application is not here": {
 			facts: argo(), workload: annotated(tracking, "shop:apps/Deployment:shop/web"),
 			want: "OwnerUnknown: names the Application shop, which is not in this cluster",
@@ -74,7 +74,7 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 		"the tracking id was copied from another object": {
 			facts:    argo(application(lists(gitops.ID{Kind: v1alpha1.Deployment, Namespace: "shop", Name: "api"}))),
 			workload: annotated(tracking, "shop:apps/Deployment:shop/api"),
-			want:     "OwnerUnknown: its annotation tracking-id is that of another object",
+			want:     "OwnerUnknown: its tracking-id annotation belongs to another object",
 		},
 		"the tracking id is broken": {
 			facts: argo(), workload: annotated(tracking, "shop"), want: "OwnerUnknown: cannot be parsed",
@@ -88,7 +88,7 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 		},
 		"the Application deploys to a cluster by a name that may be this one's": {
 			facts: argo(application(to(gitops.Destination{Name: "in-cluster-local"}))), workload: web,
-			want: "OwnerUnknown: another cluster, in-cluster-local; if that is this one, add it to --argocd-local-destinations",
+			want: "OwnerUnknown: another cluster, in-cluster-local; if that is this cluster, add it to KICK's flag --argocd-local-destinations",
 		},
 		"this cluster by the name in-cluster": {
 			facts: argo(application(to(gitops.Destination{Name: "in-cluster"}))), workload: web, want: "argocd/shop",
@@ -108,15 +108,15 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 		},
 		"the installation ids differ": {
 			facts: argo(application()), plane: gitops.Plane{InstallationID: "a"},
-			workload: annotated(tracking, "shop:apps/Deployment:shop/web", installation, "b"), want: "OwnerUnknown: installation id",
+			workload: annotated(tracking, "shop:apps/Deployment:shop/web", installation, "b"), want: "OwnerUnknown: installation-id",
 		},
 		"only the workload has an installation id": {
 			facts:    argo(application()),
-			workload: annotated(tracking, "shop:apps/Deployment:shop/web", installation, "b"), want: "OwnerUnknown: installation id",
+			workload: annotated(tracking, "shop:apps/Deployment:shop/web", installation, "b"), want: "OwnerUnknown: installation-id",
 		},
 		"only Argo CD has an installation id": {
 			facts: argo(application()), plane: gitops.Plane{InstallationID: "a"},
-			workload: annotated(tracking, "shop:apps/Deployment:shop/web"), want: "OwnerUnknown: installation id",
+			workload: annotated(tracking, "shop:apps/Deployment:shop/web"), want: "OwnerUnknown: installation-id",
 		},
 		"only Argo CD has an installation id, and it tracks by labels": {
 			facts: argo(application()), plane: gitops.Plane{InstallationID: "a", LabelTracking: true},
@@ -124,7 +124,7 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 		},
 		"the tracking id was copied, and Argo CD cannot load the manifests": {
 			facts:    argo(application(unknown)),
-			workload: annotated(tracking, "shop:apps/Deployment:shop/api"), want: "OwnerUnknown: by a tracking-id that was copied to it",
+			workload: annotated(tracking, "shop:apps/Deployment:shop/api"), want: "OwnerUnknown: a tracking-id annotation was copied to it",
 		},
 		"the same, and Argo CD tracks by labels": {
 			facts: argo(application(unknown)), plane: gitops.Plane{LabelTracking: true},
@@ -138,10 +138,10 @@ func TestAnApplicationOwnsWhatItListsInThisCluster(t *testing.T) {
 			facts: argo(application()), plane: gitops.Plane{InstallationID: "a"}, workload: web, want: "argocd/shop",
 		},
 		"it has the labels of Flux": {
-			facts: argo(), workload: labelled("kustomize.toolkit.fluxcd.io/name", "shop"), want: "OwnerUnknown: the marks of Flux",
+			facts: argo(), workload: labelled("kustomize.toolkit.fluxcd.io/name", "shop"), want: "OwnerUnknown: it has Flux's labels",
 		},
 		"plain Helm": {
-			facts: argo(), workload: labelled("app.kubernetes.io/managed-by", "Helm"), want: "OwnerUnknown: installed by Helm alone",
+			facts: argo(), workload: labelled("app.kubernetes.io/managed-by", "Helm"), want: "OwnerUnknown: installed directly with Helm",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -216,7 +216,7 @@ func TestAFluxObjectOwnsWhatItsInventoryHasInThisCluster(t *testing.T) {
 		"a Kustomization without inventory": {
 			[]gitops.FluxObject{fluxObject("Kustomization", old)}, kustomize, "OwnerUnknown: inventory",
 		},
-		"the marks of Argo CD": {nil, annotated(gitops.TrackingAnnotation, "shop:apps/Deployment:shop/web"), "OwnerUnknown: the marks of Argo CD"},
+		"the marks of Argo CD": {nil, annotated(gitops.TrackingAnnotation, "shop:apps/Deployment:shop/web"), "OwnerUnknown: it has Argo CD's tracking annotation"},
 		"a ResourceSet":        {nil, labelled("resourceset.fluxcd.controlplane.io/name", "set"), "OwnerUnknown: ResourceSet set"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -243,13 +243,13 @@ func TestAutoAsksBothToolsAndPrefersNeither(t *testing.T) {
 		"a Kustomization":                     {gitops.Readable, gitops.Readable, nil, objects, v1alpha1.ProviderAuto, "flux-system/shop"},
 		"both":                                {gitops.Readable, gitops.Readable, applications, objects, v1alpha1.ProviderAuto, "MultipleOwners: "},
 		"both, and Argo CD is named":          {gitops.Readable, gitops.Readable, applications, objects, v1alpha1.ProviderArgoCD, "argocd/shop"},
-		"none":                                {gitops.Readable, gitops.Readable, nil, nil, v1alpha1.ProviderAuto, "OwnerUnknown: nothing claims it"},
+		"none":                                {gitops.Readable, gitops.Readable, nil, nil, v1alpha1.ProviderAuto, "OwnerUnknown: it has no tracking label or annotation"},
 		"Flux is not installed":               {gitops.Readable, gitops.Absent, applications, nil, v1alpha1.ProviderAuto, "argocd/shop"},
 		"Argo CD is not installed":            {gitops.Absent, gitops.Readable, nil, objects, v1alpha1.ProviderAuto, "flux-system/shop"},
 		"neither is installed":                {gitops.Absent, gitops.Absent, nil, nil, v1alpha1.ProviderAuto, "OwnerUnknown: ArgoCD is not installed"},
 		"Argo CD is named and not installed":  {gitops.Absent, gitops.Readable, nil, objects, v1alpha1.ProviderArgoCD, "ProviderUnavailable: ArgoCD is not installed"},
 		"Flux is named and not installed":     {gitops.Readable, gitops.Absent, applications, nil, v1alpha1.ProviderFlux, "ProviderUnavailable: Flux is not installed"},
-		"Flux cannot be read":                 {gitops.Readable, gitops.Unreadable, applications, nil, v1alpha1.ProviderAuto, "ProviderUnavailable: Flux cannot be read: forbidden"},
+		"Flux cannot be read":                 {gitops.Readable, gitops.Unreadable, applications, nil, v1alpha1.ProviderAuto, "ProviderUnavailable: cannot read the Flux resources, so the restart waits: forbidden"},
 		"Flux cannot be read nor is it asked": {gitops.Readable, gitops.Unreadable, applications, nil, v1alpha1.ProviderArgoCD, "argocd/shop"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -260,7 +260,7 @@ func TestAutoAsksBothToolsAndPrefersNeither(t *testing.T) {
 		})
 	}
 	t.Run("nobody gathered anything", func(t *testing.T) {
-		checkOwner(t, &gitops.Facts{}, v1alpha1.ProviderAuto, "ProviderUnavailable: ArgoCD cannot be read")
+		checkOwner(t, &gitops.Facts{}, v1alpha1.ProviderAuto, "ProviderUnavailable: cannot read the ArgoCD resources")
 	})
 }
 

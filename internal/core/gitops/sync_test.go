@@ -38,26 +38,26 @@ func TestAnApplicationIsInSyncWhen(t *testing.T) {
 		"an operation waits for the workload itself": {
 			func(a *gitops.Application) {
 				a.Operation = &gitops.Operation{Message: "waiting for healthy state of apps/Deployment/web and 2 more resources"}
-			}, "", v1alpha1.ReasonSyncInProgress, "and 2 more resources; end it if the workload needs this very restart",
+			}, "", v1alpha1.ReasonSyncInProgress, "and 2 more resources; terminate the operation if the workload needs this restart",
 		},
-		"a refresh is requested": {func(a *gitops.Application) { a.RefreshRequested = true }, "", v1alpha1.ReasonSyncInProgress, "compared again"},
-		"it was never compared":  {func(a *gitops.Application) { a.Sync = gitops.Sync{} }, "", v1alpha1.ReasonSyncInProgress, "not been compared yet"},
+		"a refresh is requested": {func(a *gitops.Application) { a.RefreshRequested = true }, "", v1alpha1.ReasonSyncInProgress, "about to be refreshed"},
+		"it was never compared":  {func(a *gitops.Application) { a.Sync = gitops.Sync{} }, "", v1alpha1.ReasonSyncInProgress, "no sync status yet"},
 		"its spec was changed since it was compared": {
-			func(a *gitops.Application) { a.Sync.Outdated = true }, "", v1alpha1.ReasonSyncInProgress, "has changed and has not been compared since",
+			func(a *gitops.Application) { a.Sync.Outdated = true }, "", v1alpha1.ReasonSyncInProgress, "has changed, and Argo CD has not refreshed",
 		},
 		"its status is Unknown": {
 			func(a *gitops.Application) { a.Sync.Status, a.ConditionTypes = "Unknown", []string{"ComparisonError"} },
-			"", v1alpha1.ReasonOutOfSync, "is Unknown (ComparisonError)",
+			"", v1alpha1.ReasonOutOfSync, "has the sync status Unknown (ComparisonError)",
 		},
 		"its spec was changed so that it cannot be compared": {
 			func(a *gitops.Application) {
 				a.Sync = gitops.Sync{Status: "Unknown", Outdated: true}
 				a.ConditionTypes = []string{"InvalidSpecError"}
-			}, "", v1alpha1.ReasonOutOfSync, "is Unknown (InvalidSpecError)",
+			}, "", v1alpha1.ReasonOutOfSync, "has the sync status Unknown (InvalidSpecError)",
 		},
 		"its present status could not be stored": {
 			func(a *gitops.Application) { a.Sync.Stale, a.ConditionTypes = true, []string{"UnknownError"} },
-			"", v1alpha1.ReasonOutOfSync, "has a stale status, since the present one is too large to be stored (UnknownError)",
+			"", v1alpha1.ReasonOutOfSync, "has an outdated status, because its current status is too large to store (UnknownError)",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -78,10 +78,10 @@ func TestAnApplicationThatIsOutOfSyncHoldsUnlessOnlyPruningIsLeftUndone(t *testi
 		"some objects differ":            {func(a *gitops.Application) { a.Differing = 3 }, holds, "objects that differ: 3"},
 		"some have to be pruned, too":    {func(a *gitops.Application) { a.Differing, a.Surplus = 3, 1 }, holds, "objects to be pruned: 1"},
 		"nothing syncs it by itself": {
-			func(a *gitops.Application) { a.AutoSync = false }, holds, "automated sync is off, so a person or its ApplicationSet has to sync it",
+			func(a *gitops.Application) { a.AutoSync = false }, holds, "automated sync is off, so you or its ApplicationSet have to sync the Application",
 		},
 		"its last sync left the differences": {
-			func(a *gitops.Application) { a.Sync.Attempt = "Succeeded" }, holds, "repeats that only with selfHeal",
+			func(a *gitops.Application) { a.Sync.Attempt = "Succeeded" }, holds, "selfHeal is off",
 		},
 		"its last sync failed": {
 			func(a *gitops.Application) { a.Sync.Attempt, a.SelfHeal = "Failed", true }, holds, "the last sync of this revision failed",
@@ -219,7 +219,7 @@ func TestAFluxObjectThatIsNotReadySaysWhy(t *testing.T) {
 		},
 		"it has given up": {
 			func(o *gitops.FluxObject) { o.Stalled = gitops.Condition{Status: "True", Reason: "RetriesExceeded"} },
-			"is stalled: RetriesExceeded; flux reconcile helmrelease shop --namespace flux-system --reset",
+			"is stalled: RetriesExceeded; to retry, run flux reconcile helmrelease shop --namespace flux-system --reset",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -97,22 +97,22 @@ func TestTheObstacleIs(t *testing.T) {
 		"none where all Pods are ready": {pods: []corev1.Pod{pod("a", 0)}, want: ""},
 		"a refusal before all else": {
 			pods: []corev1.Pod{pod("a", 0, crashes)}, refusal: `pods "b" is forbidden: exceeded quota: small`,
-			want: `its Pods are refused: pods "b" is forbidden: exceeded quota: small`,
+			want: `new Pods cannot be created: pods "b" is forbidden: exceeded quota: small`,
 		},
 		"the lack of a node": {
-			pods: []corev1.Pod{pod("a", 0, unscheduled)}, want: "Pod a waits for a node: 0/3 nodes are available",
+			pods: []corev1.Pod{pod("a", 0, unscheduled)}, want: "Pod a cannot be scheduled: 0/3 nodes are available",
 		},
 		"the end of a container, without what it said": {
 			pods: []corev1.Pod{pod("a", 0, crashes)},
-			want: "Pod a is not ready: container app exited with code 1 (Error) and waits: CrashLoopBackOff",
+			want: "Pod a is not ready: container app exited with code 1 (Error) and is waiting: CrashLoopBackOff",
 		},
 		"a missing Secret by its name": {
 			pods: []corev1.Pod{pod("a", 0, waits("CreateContainerConfigError", `secret "db" not found`))},
-			want: `Pod a is not ready: container app waits: CreateContainerConfigError: secret "db" not found`,
+			want: `Pod a is not ready: container app is waiting: CreateContainerConfigError: secret "db" not found`,
 		},
 		"a command that does not run, without the command": {
 			pods: []corev1.Pod{pod("a", 0, waits("RunContainerError", `exec: "app --password=hunter2": not found`))},
-			want: "Pod a is not ready: container app waits: RunContainerError",
+			want: "Pod a is not ready: container app is waiting: RunContainerError",
 		},
 		"an init container that still runs": {
 			pods: []corev1.Pod{pod("a", 0, migrating)}, want: "Pod a is not ready: its init container migrate is still running",
@@ -123,24 +123,24 @@ func TestTheObstacleIs(t *testing.T) {
 				event("a", "FailedMount", "old", time.Hour), event("b", "FailedMount", "another's", 0),
 				event("a", "FailedAttachVolume", "Multi-Attach error", time.Minute), event("a", "Unhealthy", "said hunter2", 0),
 			},
-			want: "Pod a waits for its containers to be created: FailedAttachVolume: Multi-Attach error",
+			want: "Pod a is waiting for its containers to be created: FailedAttachVolume: Multi-Attach error",
 		},
 		"a volume claim that an old Pod uses on another node": {
 			pods: []corev1.Pod{pod("a", 0, creating, claims("data")), pod("old", time.Hour, claims("data"))},
-			want: "Pod a waits for its containers to be created, perhaps for the volume claim data, which Pod old uses on node n-old: " +
-				"a ReadWriteOnce volume is for one node, so the strategy Recreate would help",
+			want: "Pod a is waiting for its containers to be created, possibly because Pod old uses the PersistentVolumeClaim data on node n-old: " +
+				"only one node can mount a ReadWriteOnce volume, so the Recreate strategy would help",
 		},
 		"the newest of several Pods": {
 			pods: []corev1.Pod{pod("a", time.Hour, crashes), pod("b", 0, unready("containers with unready status: [app]"))},
-			want: "Pod b runs and is not ready: containers with unready status: [app] (and 1 more)",
+			want: "Pod b is running but not ready: containers with unready status: [app] (and 1 more)",
 		},
 		"not a Pod that is shutting down in time": {pods: []corev1.Pod{pod("a", 0, deleted(-time.Second))}, want: ""},
 		"a Pod that does not go": {
-			pods: []corev1.Pod{pod("a", 0, deleted(time.Minute))}, want: "Pod a does not go within its grace period; its node is n-a",
+			pods: []corev1.Pod{pod("a", 0, deleted(time.Minute))}, want: "Pod a is still terminating after its grace period, on node n-a",
 		},
 		"a finalizer": {
 			pods: []corev1.Pod{pod("a", 0, deleted(time.Minute, "example.test/keep"))},
-			want: "Pod a does not go: it waits for the finalizer example.test/keep",
+			want: "Pod a is stuck terminating: it waits for the finalizer example.test/keep",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

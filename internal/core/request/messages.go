@@ -47,9 +47,8 @@ func (d decision) impasse() string {
 
 // anyToolsRemedy is for a tool whose manifest shows no cause. An exclusion alone does not help against a tool that replaces the workload.
 const anyToolsRemedy = "if a deployment tool removed the restartedAt annotation, stop the tool from replacing the workload " +
-	"(Replace=true, force) " +
-	"and remove any empty annotations: key from the Pod template in the manifest; if that does not help, configure the tool to ignore " +
-	"the annotation (Argo CD: ignoreDifferences)"
+	"(Replace=true, force) and remove any empty annotations: key from the Pod template in the manifest; if that does not help, " +
+	"configure the tool to ignore the annotation (Argo CD: ignoreDifferences)"
 
 // ownersRemedy is for a workload whose manifest an operator writes.
 const ownersRemedy = "%s owns the workload, and its operator may reset the Pod template; restart the workload through that operator " +

@@ -85,7 +85,7 @@ func TestACorrectionThatWaitsSaysForWhat(t *testing.T) {
 	w.addNewPod(freshness.Health{StartedAt: w.now, Crashing: true})
 	w.pass(40)
 	w.facts.Changes = freshness.Changes{db: w.now}
-	if w.decide(); w.reason() != v1alpha1.ReasonPodsCrashing || !strings.Contains(w.message(), "the next restart may follow") {
+	if w.decide(); w.reason() != v1alpha1.ReasonPodsCrashing || !strings.Contains(w.message(), "waiting for the minimum interval") {
 		t.Errorf("%s: %s", w.reason(), w.message())
 	}
 }

@@ -111,11 +111,11 @@ func (d decision) act() Step {
 	case assess.Unmanaged:
 		return d.endUnmanaged()
 	case assess.Sourceless:
-		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged, "the workload does not use any Secret or ConfigMap that "+
-			"its policies watch, so there is nothing to restart it for")
+		return d.end(v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonNotManaged,
+			"the workload does not use any Secret or ConfigMap that its policies watch, so there is nothing to restart it for")
 	case assess.Unread:
-		return d.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing, "KICK is reading the workload's Secrets and ConfigMaps for "+
-			"the first time")
+		return d.wait(v1alpha1.PhasePending, v1alpha1.ReasonProgressing,
+			"KICK is reading the workload's Secrets and ConfigMaps for the first time")
 	case assess.WithdrawnAfterFailure: // It fails again, or KICK would repeat a restart that was rolled back.
 		return d.end(v1alpha1.PhaseFailed, v1alpha1.ReasonWithdrawn, withdrawn(d.WithdrawnBy)+", and the previous restart had failed")
 	case assess.Stale:
@@ -139,7 +139,7 @@ func (d decision) act() Step {
 		return d.follow()
 	case assess.PausedMidway:
 		return d.wait(v1alpha1.PhaseExecuting, v1alpha1.ReasonPaused,
-			"the Deployment was paused during the restart; run kubectl rollout resume to let the restart continue")
+			"the Deployment is paused in the middle of the restart; run kubectl rollout resume to let the restart continue")
 	case assess.AwaitingReplacement:
 		return d.awaitReplacement()
 	case assess.Stalling:
@@ -278,8 +278,8 @@ func (d decision) awaitReplacement() Step {
 
 // takeBack stops a restart that stalls the controller of Argo Rollouts. The gate holds the next one for the same reason.
 func (d decision) takeBack() Step {
-	step := d.wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked, "KICK is cancelling its restart by removing "+
-		"spec.restartAt: "+d.facts.Eviction.Stalled())
+	step := d.wait(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonEvictionBlocked,
+		"KICK is cancelling its restart by removing spec.restartAt: "+d.facts.Eviction.Stalled())
 	step.TakeBack = true
 	return step
 }

@@ -50,7 +50,7 @@ func TestOnlyTheProgressOfASlowRolloutIsTold(t *testing.T) {
 	w.now = step.RecheckAt
 	w.decide()
 	ready := meta.FindStatusCondition(w.status.Conditions, v1alpha1.ConditionReady)
-	if ready.Message != "1 of 2 replicas are updated" {
+	if ready.Message != "the Pods are being replaced: 1 of 2 replicas are updated" {
 		t.Errorf("after %s the request says %q", w.now.Sub(w.status.CurrentRollout.StartedAt.Time), ready.Message)
 	}
 }

@@ -66,7 +66,7 @@ func TestARestartFailsAfterADeadlineWithoutProgress(t *testing.T) {
 			w.pass(1)
 			w.decide()
 			w.expect("Executing/RollingOut", "Executing/RollingOut", "Executing/RollingOut", "Failed/RolloutDeadlineExceeded")
-			if !strings.Contains(w.message(), "no further for 15m0s: rolling") {
+			if !strings.Contains(w.message(), "no progress for 15m0s (the policy's rolloutDeadline): rolling") {
 				t.Errorf("message %q", w.message())
 			}
 		})
@@ -172,7 +172,7 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 		w.pass(60)
 		w.decide()
 		w.expect("Executing/RollingOut", "Succeeded/Succeeded")
-		if want := "every Pod except on nodes that are not ready (n1, n2, n3 and 1 more) carries"; !strings.Contains(w.message(), want) {
+		if want := "every Pod except on nodes that are not ready (n1, n2, n3 and 1 more) is up to date"; !strings.Contains(w.message(), want) {
 			t.Errorf("message %q", w.message())
 		}
 	})
@@ -190,7 +190,7 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 		w.pass(60)
 		w.decide()
 		w.expect("Executing/RollingOut", "Executing/RollingOut")
-		if want := "rolling; not ready: n1"; w.message() != want {
+		if want := "the Pods are being replaced: rolling; nodes that are not ready: n1"; w.message() != want {
 			t.Errorf("message %q, want %q", w.message(), want)
 		}
 	})
@@ -200,7 +200,7 @@ func TestPodsThatOnlyLackAReadyNodeDoNotCount(t *testing.T) {
 		w.pass(15 * 60)
 		w.decide()
 		w.expect("Failed/RolloutDeadlineExceeded")
-		if want := "not known: no right to get nodes"; !strings.Contains(w.message(), want) {
+		if want := "nodes are ready: no right to get nodes"; !strings.Contains(w.message(), want) {
 			t.Errorf("message %q", w.message())
 		}
 	})
@@ -281,7 +281,7 @@ func TestARolloutThatStandsStillNamesWhatStandsInItsWay(t *testing.T) {
 			w.decide()
 			w.pass(70)
 			w.decide()
-			if want := "rolling; " + w.obstacle; w.message() != want {
+			if want := ": rolling; " + w.obstacle; !strings.HasSuffix(w.message(), want) {
 				t.Errorf("it says %q, want %q", w.message(), want)
 			}
 		})

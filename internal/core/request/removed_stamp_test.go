@@ -16,15 +16,15 @@ func TestARemovedStampNamesWhoWroteTheWorkloadSince(t *testing.T) {
 	}{
 		"the one that wrote the template": {
 			[]rollout.Write{creator, {Manager: "argocd-controller", At: at(61), Template: true}, {Manager: "kubectl-label", At: at(62)}},
-			"written since by argocd-controller;",
+			"was modified by argocd-controller;",
 		},
 		"one that wrote something else, where nobody wrote the template": {
-			[]rollout.Write{creator, {Manager: "rancher", At: at(62)}}, "written since by rancher;",
+			[]rollout.Write{creator, {Manager: "rancher", At: at(62)}}, "was modified by rancher;",
 		},
 		"the one before as such, where nobody is known to have written since": {
-			[]rollout.Write{creator}, "does not tell who has written the workload since, and before that it was helm;",
+			[]rollout.Write{creator}, "does not record who modified the workload after the restart; before the restart, it was last modified by helm;",
 		},
-		"nobody where nothing is known": {nil, "does not tell who has written the workload since;"},
+		"nobody where nothing is known": {nil, "does not record who modified the workload after the restart;"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

@@ -34,7 +34,7 @@ func TestARestartHasNotSucceededWhileAnOldPodShutsDown(t *testing.T) {
 	w.pass(5)
 	w.replaceOne(1, 300)
 	step := w.decide()
-	if !strings.Contains(w.message(), "shutting down: 1") || !stored.Restarting(&w.status) {
+	if !strings.Contains(w.message(), "waiting for 1 old Pod to") || !stored.Restarting(&w.status) {
 		t.Errorf("says %q, and takes a place under the limits: %t", w.message(), stored.Restarting(&w.status))
 	}
 	for looks := 1; step.Departing == ""; looks++ {
@@ -60,16 +60,16 @@ func TestWhatIsSaidOfPodsThatShutDown(t *testing.T) {
 		says   string
 	}{
 		"an old one, after a rollout of somebody else": {
-			func(w *world) { w.replaceOne(1, 30) }, "WaitingForRollout/RolloutInProgress", "shutting down: 1",
+			func(w *world) { w.replaceOne(1, 30) }, "WaitingForRollout/RolloutInProgress", "waiting for 1 old Pod to",
 		},
 		"an old one whose grace is over, since a moment": {
-			func(w *world) { w.replaceOne(1, 30); w.pass(60) }, "WaitingForRollout/RolloutInProgress", "shutting down: 1",
+			func(w *world) { w.replaceOne(1, 30); w.pass(60) }, "WaitingForRollout/RolloutInProgress", "waiting for 1 old Pod to",
 		},
 		"an old one whose node does not answer": {
 			func(w *world) { w.replaceOne(1, 30); w.pass(90) }, "NoLongerRequired/AlreadyFresh", "except for web-1-x",
 		},
 		"one that carries the change": {
-			func(w *world) { w.replaceOne(61, 30) }, "NoLongerRequired/AlreadyFresh", "every running Pod carries the latest change",
+			func(w *world) { w.replaceOne(61, 30) }, "NoLongerRequired/AlreadyFresh", "every running Pod is up to date",
 		},
 		"an old one beside one that stays": {
 			func(w *world) { w.replaceOne(1, 30); w.pods[0].ScheduledAt = at(1) }, "Executing/Stamping", "",

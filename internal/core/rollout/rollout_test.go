@@ -48,7 +48,7 @@ func TestOfDeployment(t *testing.T) {
 		},
 		"not yet observed": {
 			func(d *appsv1.Deployment) { d.Generation = 3 },
-			rollout.State{Available: true, Message: "the Deployment controller has not seen the present spec yet"},
+			rollout.State{Available: true, Message: "the Deployment controller has not observed the current spec yet"},
 		},
 		"updating": {
 			func(d *appsv1.Deployment) { d.Status.UpdatedReplicas = 1 },
@@ -106,7 +106,7 @@ func TestOfDeployment(t *testing.T) {
 					Type: appsv1.DeploymentProgressing, Status: corev1.ConditionFalse, Reason: "ProgressDeadlineExceeded",
 				}}
 			},
-			rollout.State{Available: true, Message: "the Deployment controller has not seen the present spec yet"},
+			rollout.State{Available: true, Message: "the Deployment controller has not observed the current spec yet"},
 		},
 	}
 	for name, tc := range cases {
@@ -138,7 +138,7 @@ func partitioned(ordinal int32) appsv1.StatefulSetUpdateStrategy {
 }
 
 // heldUp is what a person is told about a replica that is not ready.
-const heldUp = "; a Pod that does not get ready holds up the others and its own update until somebody deletes it"
+const heldUp = "; a Pod that never becomes ready blocks the update of all Pods, including itself, until you delete it"
 
 func TestOfStatefulSet(t *testing.T) {
 	cases := map[string]struct {
@@ -152,7 +152,7 @@ func TestOfStatefulSet(t *testing.T) {
 		},
 		"not yet observed": {
 			func(s *appsv1.StatefulSet) { s.Generation = 3 },
-			rollout.State{Available: true, Message: "the StatefulSet controller has not seen the present spec yet"},
+			rollout.State{Available: true, Message: "the StatefulSet controller has not observed the current spec yet"},
 		},
 		"updating": {
 			func(s *appsv1.StatefulSet) { s.Status.UpdatedReplicas, s.Status.CurrentRevision = 1, "db-1" },
@@ -218,7 +218,7 @@ func TestOfStatefulSet(t *testing.T) {
 			},
 			rollout.State{
 				Available: true, Partial: true, Progress: rollout.Progress{Remaining: 3},
-				Message: "2 replicas too many are still running",
+				Message: "2 surplus replicas are still running",
 			},
 		},
 		"OnDelete waits for nobody": {
@@ -267,7 +267,7 @@ func TestOfDaemonSet(t *testing.T) {
 		},
 		"not yet observed": {
 			func(s *appsv1.DaemonSet) { s.Generation = 3 },
-			rollout.State{Available: true, Message: "the DaemonSet controller has not seen the present spec yet"},
+			rollout.State{Available: true, Message: "the DaemonSet controller has not observed the current spec yet"},
 		},
 		"updating": {
 			func(s *appsv1.DaemonSet) { s.Status.UpdatedNumberScheduled = 1 },
