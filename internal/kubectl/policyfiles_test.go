@@ -30,7 +30,7 @@ func TestPoliciesAreReadFromFilesAndFolders(t *testing.T) {
 		"preview --offline -f shop":                        {0, 2, "KickPolicy windows"},
 		"preview --offline -R -f .":                        {0, 3, "KickPolicy deep"},
 		"preview --offline -f .":                           {1, 0, "add -R"},
-		"calendar -f shop/web.yaml --time-zone asia/tokyo": {0, 1, "KickPolicy web of namespace shop, in the time of Asia/Tokyo"},
+		"calendar -f shop/web.yaml --time-zone asia/tokyo": {0, 1, "in namespace shop: when restarts may run (time zone Asia/Tokyo)"},
 		"calendar -f shop windows":                         {0, 1, "KickPolicy windows"},
 		"calendar -f shop":                                 {1, 0, "web -n shop, windows -n shop"},
 		"calendar -f shop web -n bank":                     {1, 0, "web -n shop"},
