@@ -52,19 +52,19 @@ func (a asked) whenItRuns(r *v1alpha1.KickRequest, now time.Time) (text string, 
 	case status.Phase.Terminal():
 		return "already finished: " + ready.Message, false
 	case status.Gate != nil:
-		return "waiting" + held(status.Gate.RequeueAt, ready.Message, now), !manual.Override && status.Gate.Overridable
+		return "blocked" + held(status.Gate.RequeueAt, ready.Message, now), !manual.Override && status.Gate.Overridable
 	case status.Phase == v1alpha1.PhaseExecuting && covered(r, manual):
 		if stored.Restarting(status) {
 			return "restarting now", false
 		}
-		return "waiting: " + ready.Message, false
+		return "blocked: " + ready.Message, false
 	case status.Phase == v1alpha1.PhasePending:
-		text = "waiting: " + ready.Message
+		text = "pending: " + ready.Message
 	default:
-		text = "waiting for the current rollout: " + ready.Message
+		text = "delayed by a rollout: " + ready.Message
 	}
 	if block := a.closed(now); block != nil {
-		return text + "; then waiting" + held(block.OpensAt, block.Message, now), block.Overridable
+		return text + "; then blocked" + held(block.OpensAt, block.Message, now), block.Overridable
 	}
 	return text, false
 }
@@ -81,10 +81,10 @@ func (a asked) closed(now time.Time) *gate.Block {
 	return nil
 }
 
-// held continues the word "waiting".
+// held continues the word "blocked".
 func held(opensAt, message string, now time.Time) string {
 	if at, err := time.Parse(time.RFC3339, opensAt); err == nil && at.After(now) {
-		return fmt.Sprintf(" %s: %s", duration.HumanDuration(at.Sub(now)), message)
+		return fmt.Sprintf(" for %s: %s", duration.HumanDuration(at.Sub(now)), message)
 	}
 	return ": " + message
 }

@@ -18,7 +18,7 @@ func TestRestartSaysWhenItRuns(t *testing.T) {
 	a := asked{scope: policy.Scope{Policies: []policy.Policy{parsed}}, request: &v1alpha1.KickRequest{ObjectMeta: metav1.ObjectMeta{Generation: 1}}}
 	a.request.Spec.Manual = &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(now)}
 	own := &v1alpha1.Rollout{Covers: []v1alpha1.SourceChange{{Kind: v1alpha1.Manual, ChangedAt: metav1.NewMicroTime(now)}}}
-	const then = "; then waiting 14h: outside the schedule of policy nights, which opens at 2026-08-07T02:00:00Z"
+	const then = "; then blocked for 14h: waiting for the schedule of policy nights, which opens at 2026-08-07T02:00:00Z"
 	for _, tc := range []struct {
 		phase       v1alpha1.Phase
 		reason      string
@@ -28,11 +28,11 @@ func TestRestartSaysWhenItRuns(t *testing.T) {
 		overridable bool
 	}{
 		{v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, nil, own, "restarting now", false},
-		{v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, nil, own, "waiting: why", false},
-		{v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, nil, &v1alpha1.Rollout{}, "waiting for the current rollout: why" + then, true},
-		{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule, &v1alpha1.Gate{RequeueAt: "2026-08-16T12:00:00Z", Overridable: true}, nil, "waiting 10d: why", true},
-		{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPolicySuspended, &v1alpha1.Gate{}, nil, "waiting: why", false},
-		{v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOutOfSync, &v1alpha1.Gate{Overridable: true}, nil, "waiting: why", true},
+		{v1alpha1.PhaseExecuting, v1alpha1.ReasonRestartDenied, nil, own, "blocked: why", false},
+		{v1alpha1.PhaseExecuting, v1alpha1.ReasonRollingOut, nil, &v1alpha1.Rollout{}, "delayed by a rollout: why" + then, true},
+		{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule, &v1alpha1.Gate{RequeueAt: "2026-08-16T12:00:00Z", Overridable: true}, nil, "blocked for 10d: why", true},
+		{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPolicySuspended, &v1alpha1.Gate{}, nil, "blocked: why", false},
+		{v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOutOfSync, &v1alpha1.Gate{Overridable: true}, nil, "blocked: why", true},
 		{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh, nil, own, "already finished: why", false},
 		{"", "", nil, nil, "KICK has not answered yet (run `kubectl kick doctor` to find the cause)" + then, true},
 	} {

@@ -133,7 +133,7 @@ var situations = map[string]struct {
 	}), explain.ActionNothing, "a revision"},
 	"recreated-immutable": {situation(func(in *explain.Input) {
 		in.Facts.Reborn, in.Facts.Pods = []deps.Source{db}, in.Facts.Pods[1:]
-	}, asked), explain.ActionNothing, "but Pods may have old content of the Secret db"},
+	}, asked), explain.ActionNothing, "the old value of Secret db"},
 	"injected": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		in.Facts.Pods[0].Fetches = append([]deps.Reference{
@@ -145,24 +145,24 @@ var situations = map[string]struct {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		delete(in.Facts.Changes, config)
 		in.Standings[config] = explain.SourceState{Standing: explain.NotCovered, Detail: "an annotation of Reloader excludes or ignores it"}
-	}, asked), explain.ActionNothing, "each source that KICK follows"},
+	}, asked), explain.ActionNothing, "is up to date for the sources that KICK follows"},
 	"not-managed": {situation(manage()), explain.ActionNothing, "selects this workload"},
 	"suspended":   {situation(manage(v1alpha1.KickPolicySpec{Suspend: true}), asked), explain.ActionWait, "a (restarts are suspended)"},
 	"fresh-and-unread": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		in.Facts.Unread = []string{"the ConfigMap settings"}
 		in.Standings[config] = explain.SourceState{Standing: explain.Unread, Detail: "written since KICK last read it"}
-	}, asked), explain.ActionWait, "KICK is about to read the ConfigMap settings"},
+	}, asked), explain.ActionWait, "the latest version of the ConfigMap settings"},
 	"missing-and-unread": {situation(func(in *explain.Input) {
 		in.Facts.Missing, in.Facts.Unread = []string{"the key password of the Secret db"}, []string{"the Secret db"}
 		in.Standings[db] = explain.SourceState{Standing: explain.Unread, Detail: "written since KICK last read it"}
-	}, asked), explain.ActionWait, "KICK is about to read the Secret db"},
+	}, asked), explain.ActionWait, "the latest version of the Secret db"},
 	"fresh-and-unobserved": {situation(func(in *explain.Input) {
 		in.Facts.Pods = in.Facts.Pods[1:]
 		delete(in.Facts.Changes, config)
 		in.Facts.Unobserved = []string{"the ConfigMap " + config.Name}
 		in.Standings[config] = explain.SourceState{Standing: explain.Unobserved, Detail: "KICK has not read it yet"}
-	}, asked), explain.ActionWait, "KICK has yet to read the ConfigMap settings for the first time"},
+	}, asked), explain.ActionWait, "KICK has not read the ConfigMap settings yet"},
 	"dry-run":      {situation(manage(v1alpha1.KickPolicySpec{DryRun: true}), asked), explain.ActionWait, "DryRun"},
 	"two-policies": {situation(manage(nights(), gentle()), asked), explain.ActionWait, "a, b"},
 	"missing": {situation(func(in *explain.Input) {
