@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -33,7 +34,7 @@ func checkMemory(ctx context.Context, e *examination) {
 		return
 	}
 	for _, pod := range pods.Items {
-		manager := pod.Spec.Containers[0]
+		manager := managerIn(&pod.Spec)
 		limit := manager.Resources.Limits.Memory().Value() >> 20
 		remedy := fmt.Sprintf("set the chart value resources.limits.memory to %dMi", 2*limit)
 		if limit == 0 {
@@ -51,6 +52,11 @@ func checkMemory(ctx context.Context, e *examination) {
 	}
 }
 
+// managerIn is the manager's container. A service mesh may put its sidecar first.
+func managerIn(pod *corev1.PodSpec) corev1.Container {
+	return pod.Containers[max(0, slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == "manager" }))]
+}
+
 // memoryOf is the working set of the manager in bytes. It is zero if the Metrics API, which is optional, does not answer.
 func memoryOf(ctx context.Context, e *examination, pod *corev1.Pod) int64 {
 	metrics := &unstructured.Unstructured{}
@@ -58,7 +64,7 @@ func memoryOf(ctx context.Context, e *examination, pod *corev1.Pod) int64 {
 	_ = e.Client.Get(ctx, client.ObjectKeyFromObject(pod), metrics)
 	containers, _, _ := unstructured.NestedSlice(metrics.Object, "containers")
 	for _, container := range containers {
-		if fields, _ := container.(map[string]any); fields["name"] == pod.Spec.Containers[0].Name {
+		if fields, _ := container.(map[string]any); fields["name"] == managerIn(&pod.Spec).Name {
 			text, _, _ := unstructured.NestedString(fields, "usage", "memory")
 			used, _ := resource.ParseQuantity(text)
 			return used.Value()

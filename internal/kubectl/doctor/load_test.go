@@ -44,7 +44,7 @@ func TestTheDoctorWarnsOfTooLittleMemory(t *testing.T) {
 	} {
 		h, pod := healthy(t), named(&corev1.Pod{}, home, "kick-a")
 		get[*appsv1.Deployment](h).Spec.Template.Labels, pod.Labels = map[string]string{"app": "kick"}, map[string]string{"app": tc.app}
-		pod.Spec.Containers = []corev1.Container{{Name: "manager", Resources: corev1.ResourceRequirements{
+		pod.Spec.Containers = []corev1.Container{{Name: "proxy"}, {Name: "manager", Resources: corev1.ResourceRequirements{
 			Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(tc.limit)},
 		}}}
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "manager", RestartCount: 3, LastTerminationState: corev1.ContainerState{
