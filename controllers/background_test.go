@@ -15,6 +15,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/controllers/queue"
+	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/wish"
@@ -65,6 +66,7 @@ func TestEachEventHasItsPriority(t *testing.T) {
 		"a new workload":                {happening{after: s.deployment("web")}, normal, normal},
 		"a new policy":                  {happening{after: policy}, background, background},
 		"an edited policy":              {updated(policy, func(p *v1alpha1.KickPolicy) { p.Generation++ }), low, low},
+		"a deleted policy":              {happening{before: policy}, low, low},
 		"a listed request, no status":   {listed("", ""), nil, background},
 		"a listed request, ended":       {listed(v1alpha1.PhaseSucceeded, v1alpha1.ReasonSucceeded), nil, background},
 		"a listed request, window":      {listed(v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonOutsideSchedule), nil, low},
@@ -79,6 +81,35 @@ func TestEachEventHasItsPriority(t *testing.T) {
 			expectPriorities(t, sources, tc.sources...)
 			expectPriorities(t, workloads, tc.workloads...)
 		})
+	}
+}
+
+func TestEachStepOfARedirectedRestartGoesFirst(t *testing.T) {
+	s := redirected(t)
+	workloads := priorityQueueOf(s, s.Restarts)
+	written := func(want int) {
+		t.Helper()
+		handle(s, s.Restarts, updated(s.deployment("web"), func(d *appsv1.Deployment) { d.ResourceVersion = "2000" }), workloads)
+		expectPriorities(t, workloads, want)
+	}
+	written(queue.Normal)
+
+	s.must(s.try("web"))
+	present := get(s, "deployment-web", &v1alpha1.KickRequest{})
+	present.Generation++ // The fake API server counts no generations.
+	s.must(s.client.Update(t.Context(), present))
+	written(queue.Normal)
+
+	s.must(s.try("web"))
+	written(queue.Low)
+}
+
+func TestTheFirstListOfGitOpsObjectsGoesToTheBackground(t *testing.T) {
+	s := newShop(t, 0, "web")
+	workloads := priorityQueueOf(s, s.Restarts)
+	for appeared, want := range map[bool]int{true: queue.Background, false: queue.Normal} {
+		s.Controllers.restarts.WakeOwned(t.Context(), []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}, appeared)
+		expectPriorities(t, workloads, want)
 	}
 }
 
@@ -119,6 +150,7 @@ func TestANewLeaderBeginsWithWhatHasChanged(t *testing.T) {
 			s.must(s.client.Update(s.t.Context(), secret))
 		}, queue.Normal, nil},
 		"a change that the last leader has only recorded": {func(*shop) {}, queue.Background, []int{queue.Normal}},
+		"a change that the request shows already":         {func(s *shop) { s.decide("web") }, queue.Background, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newShop(t, 0, "web")
@@ -201,6 +233,8 @@ func TestProgressIsReportedUntilTheBackgroundIsEmpty(t *testing.T) {
 	expect("1 of 2")
 	workloads.GetWithPriority()
 	expect("2 of 2")
+	s.Restarts.Waker.WakeWith(queue.Background, 0, workload.Key{Name: "under a new policy"})
+	expect("0 of 1")
 	stop()
 	s.must(<-stopped)
 }

@@ -24,15 +24,20 @@ func (c *Controllers) progress() (done, waiting int) {
 }
 
 // reportProgress writes to the log and to the Lease that doctor reads: at each tick while background checks wait, and once at their end.
+// It counts from the last tick at which none waited, so that the checks for a new policy do not begin at 99%.
 func (c *Controllers) reportProgress(ctx context.Context, ticks <-chan time.Time) error {
 	log, scopes := ctrl.LoggerFrom(ctx), c.restarts.Gatherer.Scopes
-	for busy := false; ; {
+	for busy, earlier := false, 0; ; {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-ticks:
 		}
-		done, waiting := c.progress()
+		all, waiting := c.progress()
+		done := all - earlier
+		if waiting == 0 {
+			earlier = all
+		}
 		if !busy && waiting == 0 {
 			continue
 		}

@@ -108,7 +108,7 @@ func (c *Controller) wakeRecorded(ctx context.Context) {
 		case record.Pending:
 			priority = c.priorityOf(record)
 		case c.priorityOf(record) == queue.Normal && c.Now().Sub(record.ChangedAt) < recent:
-			c.Restarts.WakeConsumers(ctx, key)
+			c.Restarts.WakeUnaware(ctx, key, record.ChangedAt)
 		}
 		c.WakeWith(priority, 0, key)
 	}

@@ -32,6 +32,8 @@ type Rule[K comparable] struct {
 	Creations func(object client.Object, initial bool) int
 	// Updates, if set, gives the keys of an update their priority and delay.
 	Updates func(before, after client.Object) priorityqueue.AddOpts
+	// Deletions is the priority of the keys of a deleted object.
+	Deletions int
 	// Seen, if set, is shown the object of every event before any key is queued.
 	Seen func(object client.Object, deleted bool)
 }
@@ -77,7 +79,7 @@ func (r Rule[K]) Handler() handler.TypedFuncs[client.Object, K] {
 		},
 		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[client.Object], q Queue[K]) {
 			r.Seen(e.Object, true)
-			r.add(ctx, e.Object, q, priorityqueue.AddOpts{})
+			r.add(ctx, e.Object, q, priorityqueue.AddOpts{Priority: &r.Deletions})
 		},
 	}
 }
@@ -104,7 +106,7 @@ func add[K comparable](q Queue[K], options priorityqueue.AddOpts, keys []K) {
 // ForPolicies is the rule for policies and namespaces. One of them may concern thousands of keys, which must not delay a change.
 func ForPolicies[K comparable](keys func(context.Context, client.Object) ([]K, error)) Rule[K] {
 	return Rule[K]{
-		Keys: keys, Matters: Respecified, Creations: func(client.Object, bool) int { return Background },
+		Keys: keys, Matters: Respecified, Creations: func(client.Object, bool) int { return Background }, Deletions: Low,
 		Updates: func(_, _ client.Object) priorityqueue.AddOpts { return priorityqueue.AddOpts{Priority: new(Low)} },
 	}
 }

@@ -61,11 +61,14 @@ const stepBatch = 10 * time.Second
 // workloadRule queues a workload when it changes. Most updates concern a rollout, which can wait for the restarts that are due.
 func (c *Controller) workloadRule() rule {
 	pace := func(before, after client.Object) priorityqueue.AddOpts {
-		options := priorityqueue.AddOpts{Priority: new(queue.Low)}
-		if c.isStep(before, after) {
-			options.After = stepBatch
+		switch {
+		case c.redirecting(after):
+			return priorityqueue.AddOpts{}
+		case c.isStep(before, after):
+			return priorityqueue.AddOpts{Priority: new(queue.Low), After: stepBatch}
+		default:
+			return priorityqueue.AddOpts{Priority: new(queue.Low)}
 		}
-		return options
 	}
 	priority := func(object client.Object, initial bool) int {
 		if initial && object.GetAnnotations()[wish.Annotation] == "" {
@@ -76,12 +79,23 @@ func (c *Controller) workloadRule() rule {
 	return rule{Keys: c.itself, Matters: queue.Written, Seen: c.sawWorkload, Creations: priority, Updates: pace}
 }
 
+// redirecting reports whether a manual restart is moving from a workload to its request. Each step is an update of the workload.
+func (c *Controller) redirecting(object client.Object) bool {
+	w, _ := workload.Of(object)
+	present, _ := c.latest(context.Background(), w.Key)
+	asked := present != nil && justAsked(present)
+	return asked || object.GetAnnotations()[wish.Annotation] != ""
+}
+
+func justAsked(present *v1alpha1.KickRequest) bool {
+	return present.Spec.Manual != nil && present.Status.ObservedGeneration < present.Generation
+}
+
 // priorityOf ranks a request that the watch shows for the first time. Thousands may be waiting for a window when the leader changes.
 func (c *Controller) priorityOf(object client.Object, initial bool) int {
 	seen := object.(*v1alpha1.KickRequest)
-	justAsked := seen.Spec.Manual != nil && seen.Status.ObservedGeneration < seen.Generation
 	switch phase := seen.Status.Phase; {
-	case justAsked, stored.Restarting(&seen.Status), stored.StageOf(&seen.Status) == stored.Collecting:
+	case justAsked(seen), stored.Restarting(&seen.Status), stored.StageOf(&seen.Status) == stored.Collecting:
 		return queue.Normal
 	case !initial:
 		return int(c.memory.recall(keyOf(seen)).createdWith)
@@ -135,13 +149,17 @@ func (c *Controller) andPrimaries(ctx context.Context, targets ...workload.Key) 
 	return keys, nil
 }
 
-// WakeOwned queues the workloads that an object of Argo CD or Flux lists.
-func (c *Controller) WakeOwned(ctx context.Context, listed []workload.Key) {
+// WakeOwned queues the workloads that an object of Argo CD or Flux lists. At a start all objects appear, and may list every workload.
+func (c *Controller) WakeOwned(ctx context.Context, listed []workload.Key, appeared bool) {
 	keys, err := c.andPrimaries(ctx, listed...)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "cannot find the Flagger primaries of an owner's workloads")
 	}
-	c.Wake(keys...)
+	priority := queue.Normal
+	if appeared {
+		priority = queue.Background
+	}
+	c.WakeWith(priority, 0, keys...)
 }
 
 func targetOf(_ context.Context, object client.Object) ([]workload.Key, error) {
@@ -248,6 +266,16 @@ func (c *Controller) WakeConsumers(ctx context.Context, key source.Key) {
 		ctrl.LoggerFrom(ctx).Error(err, "cannot find the workloads that use a Secret or ConfigMap", "source", key.String())
 	}
 	c.Wake(keys...)
+}
+
+// WakeUnaware queues the consumers of a source whose request does not show its change yet. Thousands of others may wait for a window.
+func (c *Controller) WakeUnaware(ctx context.Context, key source.Key, changedAt time.Time) {
+	keys, _ := c.concerned(ctx, key) // Each consumer has its background check too.
+	c.Wake(slices.DeleteFunc(keys, func(consumer workload.Key) bool {
+		present, _ := c.latest(ctx, consumer)
+		shown := present != nil && present.Status.LatestObservedDependencyChange != nil
+		return shown && !present.Status.LatestObservedDependencyChange.Time.Before(changedAt)
+	})...)
 }
 
 // WakeUnder queues every workload whose Pods a budget selects.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -39,6 +40,8 @@ type bed struct {
 	woken   []string
 	turned  int
 	refused map[string]bool
+	// appeared is what the last call of Changed said.
+	appeared atomic.Bool
 }
 
 func newBed(t *testing.T, options Options, objects ...*unstructured.Unstructured) *bed {
@@ -63,7 +66,8 @@ func newBed(t *testing.T, options Options, objects ...*unstructured.Unstructured
 	})
 	b.Reader = newReader(client, &discoveryfake.FakeDiscovery{Fake: b.served}, options)
 	b.Wanted = func(context.Context) ([]v1alpha1.GitOpsProvider, error) { return b.wanted, nil }
-	b.Changed = func(_ context.Context, keys []workload.Key) {
+	b.Changed = func(_ context.Context, keys []workload.Key, appeared bool) {
+		b.appeared.Store(appeared)
 		for _, key := range keys {
 			b.note(key.String())
 		}

@@ -42,8 +42,8 @@ const liveTimeout = 10 * time.Second
 type Reader struct {
 	// Wanted returns the providers that policies name now. The reader discovers only their kinds.
 	Wanted func(context.Context) ([]v1alpha1.GitOpsProvider, error)
-	// Changed is called when the facts of an object change, with the workloads that the object lists or listed.
-	Changed func(context.Context, []workload.Key)
+	// Changed is called when an object appears or its facts change, with the workloads that the object lists or listed.
+	Changed func(ctx context.Context, listed []workload.Key, appeared bool)
 	// ChangedUnlisted is called when an object without an inventory changes.
 	ChangedUnlisted func(context.Context)
 	// Turned is called when a tool has become readable, or no longer is.

@@ -113,6 +113,20 @@ func TestAForbiddenKindIsUnreadableUntilPermitted(t *testing.T) {
 	b.settles(v1alpha1.ProviderArgoCD, gitops.Readable)
 }
 
+func TestAnObjectAppearsWithTheFirstListAndNotWithAnUpdate(t *testing.T) {
+	b := newBed(t, Options{}, newApplication("argocd", "shop", "", "web"))
+	b.serve(applicationKind, projectKind)
+	b.looks()
+	b.settles(v1alpha1.ProviderArgoCD, gitops.Readable)
+	b.wakes("shop/Deployment/web")
+	listed := b.appeared.Load()
+	b.update(newApplication("argocd", "shop", "", "api"))
+	b.wakes("shop/Deployment/api", "shop/Deployment/web")
+	if updated := b.appeared.Load(); !listed || updated {
+		t.Errorf("appeared with the list: %t, with the update: %t", listed, updated)
+	}
+}
+
 func TestEventsWakeTheWorkloadsTheyConcern(t *testing.T) {
 	shop, team := newApplication("argocd", "shop", "", "web"), newApplication("team", "team", "p", "api", "db")
 	project := newProject("p")

@@ -33,6 +33,6 @@ func (r *Reader) changed(ctx context.Context, before, after any) {
 		}
 	}
 	if len(keys) > 0 {
-		r.Changed(ctx, keys)
+		r.Changed(ctx, keys, before == nil)
 	}
 }

@@ -120,7 +120,7 @@ func ownerReader(config *rest.Config, options owner.Options) (*owner.Reader, err
 	reader.Wanted = func(context.Context) ([]v1alpha1.GitOpsProvider, error) {
 		return []v1alpha1.GitOpsProvider{v1alpha1.ProviderAuto}, nil
 	}
-	reader.Changed = func(context.Context, []workload.Key) {}
+	reader.Changed = func(context.Context, []workload.Key, bool) {}
 	reader.ChangedUnlisted = func(context.Context) {}
 	reader.Turned = func(context.Context) {}
 	return reader, nil
