@@ -67,7 +67,7 @@ help: ## Show this list
 BUILD = $(COMPILE) -ldflags "-s -w -X main.version=$(VERSION)"
 
 .PHONY: build
-build: ## Build the manager and the plugin for kubectl: bin/manager, bin/kubectl-kick
+build: ## Build the manager and the kubectl plugin: bin/manager, bin/kubectl-kick
 	@echo "Building bin/manager and bin/kubectl-kick"
 	@$(BUILD) -o bin/ ./cmd/manager ./cmd/kubectl-kick $(COUNTED)
 	@ln -sf kubectl-kick bin/kubectl_complete-kick
@@ -88,7 +88,7 @@ bin/helm:
 .PHONY: clean
 clean: down ## Stop the testbed and remove the build output, except the shared cache
 	rm -rf bin dist .testbed .testbed-demo
-	@echo "Other clones use $(CACHE), too: it stays."
+	@echo "Keeping $(CACHE), because other clones use it too."
 
 ##@ Install
 
@@ -99,11 +99,11 @@ HELM_FLAGS ?=
 CHOSEN_IMAGE = $(if $(filter command environment,$(origin IMAGE)),$(IMAGE))
 
 .PHONY: install
-install: ## Build KICK and install it in the cluster of the present context (IMAGE=registry/repository, HELM_FLAGS=…, KICK_NAMESPACE=…)
+install: ## Build KICK and install it in the cluster of the current context (IMAGE=registry/repository, HELM_FLAGS=…, KICK_NAMESPACE=…)
 	@GOGC=400 go run ./hack/install -version '$(VERSION)' -image '$(CHOSEN_IMAGE)' -namespace '$(KICK_NAMESPACE)' -- $(HELM_FLAGS)
 
 .PHONY: uninstall
-uninstall: ## Remove KICK from the cluster of the present context, except its CRDs and records (KICK_NAMESPACE=…)
+uninstall: ## Remove KICK from the cluster of the current context, except its CRDs and records (KICK_NAMESPACE=…)
 	@go run ./hack/install -uninstall -namespace '$(KICK_NAMESPACE)'
 
 ##@ Generate and check
@@ -141,7 +141,7 @@ chart: bin/helm ## Generate the chart's CRDs, RBAC and webhooks from config/, an
 	} > charts/kick/files/alerts.yaml
 
 .PHONY: verify
-verify: ## Prove that generated files and the go.mod files are up to date
+verify: ## Check that generated files and the go.mod files are up to date
 	hack/verify.sh
 
 .PHONY: lint
@@ -197,7 +197,7 @@ test-testbed: ## Test the testbed itself
 	go test $(WITH_CLUSTER) -count=1 -timeout 20m ./test/testbed
 
 .PHONY: test-versions
-test-versions: build bin/testbed ## Test each way into KICK on the oldest, a middle and the newest Kubernetes (VERSIONS="1.31 1.33")
+test-versions: build bin/testbed ## Test each installation method on the oldest, a middle and the newest Kubernetes (VERSIONS="1.31 1.33")
 	test/versions.sh
 
 # PROCS processes share the specs. Each process runs its specs on one control plane with one KICK, and mostly waits.
@@ -236,7 +236,7 @@ test-rollouts: build bin/manager-faults bin/testbed ## Test with the real contro
 	  -run '^TestArgo.*($(FOCUS))' ./test/rollouts ./test/faults
 
 .PHONY: check-node
-check-node: bin/testbed ## Name what this machine lacks for a real node
+check-node: bin/testbed ## List what this machine needs before it can run a real node
 	@bin/testbed check-node --dir "$${TMPDIR:-/tmp}"
 
 .PHONY: bin/node-app
@@ -278,13 +278,13 @@ SOAK_TIME ?= 20m
 SOAK_SEED ?=
 
 .PHONY: soak
-soak: bin/manager-faults bin/testbed ## Let edits, rollouts, kills and windows happen to 200 workloads at random (SOAK_TIME=20m, SOAK_SEED=…)
+soak: bin/manager-faults bin/testbed ## Apply random edits, rollouts, kills and windows to 200 workloads (SOAK_TIME=20m, SOAK_SEED=…)
 	bin/testbed build
 	KICK_TEST_SOAK=$(SOAK_TIME) KICK_TEST_SOAK_SEED=$(SOAK_SEED) \
 	  go test $(WITH_CLUSTER) -count=1 -timeout 24h -v -run '^TestSoak$$' ./test/faults
 
 .PHONY: faults
-faults: bin/manager-faults bin/testbed ## Break things around the manager and count the restarts (KICK_TEST_FULL=1: every call with every fault)
+faults: bin/manager-faults bin/testbed ## Inject faults around the manager and count the restarts (KICK_TEST_FULL=1: every call with every fault)
 	bin/testbed build
 	go test $(WITH_CLUSTER) -count=1 -timeout $(if $(KICK_TEST_FULL),5h,90m) -v ./test/faults
 
@@ -292,7 +292,7 @@ faults: bin/manager-faults bin/testbed ## Break things around the manager and co
 BRIEF_FAULTS := ^(TestCrashMatrixOfAChange|TestTheSearchForHashesFindsThem|TestNothingIsGivenAway|TestALeaderThatFails|TestTheOnlyReplicaAwaitsTheAPIServer|TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn|TestTheMemoryIsSpoiltWhileTheManagerIsDown)$$
 
 .PHONY: test-faults
-test-faults: bin/manager-faults bin/testbed ## Take a small sample of the faults
+test-faults: bin/manager-faults bin/testbed ## Run a small sample of the fault tests
 	bin/testbed build
 	go test $(WITH_CLUSTER) -count=1 -timeout 30m -short -run '$(BRIEF_FAULTS)' ./test/faults
 
@@ -303,7 +303,7 @@ bin/manager-faults:
 
 # This target needs Chromium or Chrome, on the PATH or in KICK_TEST_BROWSER. Without a browser the tests skip and say what to install.
 .PHONY: pictures
-pictures: ## Look at the drawings and pages of the plugin in a browser, in light and dark (leaves test/pictures/artefacts)
+pictures: ## Check the plugin's SVG and HTML output in a browser, in light and dark mode (writes test/pictures/artefacts)
 	rm -rf test/pictures/artefacts
 	cd test/pictures && go test -count=1 -timeout 20m -v ./... | grep -v '^=== '
 
@@ -340,7 +340,7 @@ test-bench: build bin/testbed ## Run the benchmark on a small cluster and check 
 ##@ Try it
 
 .PHONY: demo
-demo: ## Boot a control plane, install KICK, change a Secret, prove exactly one restart, stop
+demo: ## Boot a control plane, install KICK, change a Secret, check for exactly one restart, and stop
 	hack/demo.sh
 
 UP = bin/testbed up --dir .testbed $(if $(filter 0,$(CERT_MANAGER)),,--cert-manager)

@@ -45,7 +45,7 @@ finish() {
   if [ "$status" -eq 0 ]; then
     rm -rf "$dir"
     rmdir .testbed-demo 2>/dev/null || true
-    printf '\nDEMO SUCCEEDED in %ds: one change of Secret %s/%s, one restart of each workload that consumes it.\n%s' \
+    printf '\nDEMO SUCCEEDED in %ds: one change of Secret %s/%s, one restart of each workload that uses it.\n%s' \
       $((SECONDS - began)) "$namespace" "$secret" "$summary"
   else
     printf '\nDEMO FAILED after %ds: %s\nLogs are in %s\n' \
@@ -62,7 +62,7 @@ until_true() {
   local what=$1 deadline=$((SECONDS + patience))
   shift
   until "$@"; do
-    [ "$SECONDS" -lt "$deadline" ] || fail "$what: not within ${patience}s"
+    [ "$SECONDS" -lt "$deadline" ] || fail "timed out after ${patience}s waiting until $what"
     sleep 0.5
   done
 }
@@ -142,10 +142,10 @@ rolled_out() {
   done
 }
 
-step "Building KICK (the first time takes some minutes)"
+step "Building KICK (the first build takes a few minutes)"
 make build bin/testbed
 
-step "Starting etcd, the Kubernetes control plane, simulated nodes and cert-manager (the first time, they are fetched and built)"
+step "Starting etcd, the Kubernetes control plane, simulated nodes and cert-manager (the first run downloads and builds them)"
 bin/testbed up --dir "$dir" --cert-manager --image "ghcr.io/kick-dev/kick=$PWD/bin/manager"
 
 step "Creating a Deployment, a StatefulSet and a DaemonSet"
@@ -156,25 +156,25 @@ rolled_out
 step "Without KICK: changing the Secret $secret, then kubectl kick scan"
 sleep 1 # Kubernetes has timestamps in whole seconds
 kubectl patch secret "$secret" --namespace "$namespace" --type merge --patch '{"stringData":{"password":"unnoticed"}}'
-if kick scan --exit-code; then fail "the scan has found no old Pod"; fi
+if kick scan --exit-code; then fail "the scan found no stale Pod"; fi
 
 step "Installing KICK: helm install kick charts/kick"
 helm install kick charts/kick --namespace kick-system --create-namespace --wait --timeout 3m
 kubectl get pods --namespace kick-system
 
-step "Creating a policy. KICK restarts the old Pods: kubectl kick wait secret/$secret"
+step "Creating a policy. KICK restarts the stale Pods: kubectl kick wait secret/$secret"
 kubectl apply --filename hack/demo/policy.yaml
 kubectl wait kickpolicy --all --namespace "$namespace" --for condition=Ready --timeout "${patience}s"
 until_true "KICK records the Secret" recorded
 kick wait "secret/$secret" --timeout "${patience}s"
 rolled_out
-until_true "no request waits or works" settled
+until_true "all KickRequests have finished" settled
 kubectl get kickpolicies --namespace "$namespace"
 
 before=$(counts)
 earlier=$(outcomes)
 
-step "With KICK: changing the Secret $secret, which ${consumers// / and } consume"
+step "With KICK: changing the Secret $secret, which ${consumers// / and } use"
 kubectl patch secret "$secret" --namespace "$namespace" --type merge --patch '{"stringData":{"password":"after"}}'
 until_true "every request succeeds" all_restarted
 rolled_out
@@ -184,13 +184,13 @@ kick scan --exit-code
 
 step "Counting revisions"
 sleep 3 # a second restart would be on its way by now
-until_true "no request waits or works" settled
+until_true "all KickRequests have finished" settled
 for workload in $consumers $others; do
   old=$(value_of "$workload" "$before")
   after=$(count "$workload")
   new=$((after - old))
-  want=0 verdict="left alone"
+  want=0 verdict="not restarted"
   case " $consumers " in *" $workload "*) want=1 verdict="restarted once" ;; esac
-  [ "$new" -eq "$want" ] || fail "$workload has $new new revisions, want $want: $(revisions "$workload" | tr '\n' ' ')"
+  [ "$new" -eq "$want" ] || fail "$workload has $new new revisions, expected $want: $(revisions "$workload" | tr '\n' ' ')"
   summary+=$(printf '  %-22s revisions %d -> %d   %s' "$workload" "$old" "$after" "$verdict")$'\n'
 done

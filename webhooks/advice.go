@@ -84,7 +84,8 @@ func atReservedNamespace(a advised) []string {
 	if !a.reserved {
 		return nil
 	}
-	return []string{"metadata.namespace: this is KICK's own namespace, where no policy manages anything"}
+	return []string{"metadata.namespace: this is KICK's own namespace, where policies have no effect; create the policy in the namespace " +
+		"of your workloads"}
 }
 
 func atSecrets(a advised) (warnings []string) {
@@ -162,7 +163,7 @@ const mostOverlaps = 8
 func mostOf(warnings []string) []string {
 	warnings = slices.Compact(slices.Sorted(slices.Values(warnings)))
 	if more := len(warnings) - mostOverlaps; more > 1 {
-		return append(warnings[:mostOverlaps], fmt.Sprintf("spec: %d more settings conflict with other policies", more))
+		return append(warnings[:mostOverlaps], fmt.Sprintf("spec: %d more settings conflict with other policies, and are not listed", more))
 	}
 	return warnings
 }
@@ -182,10 +183,10 @@ func atOverlap(a advised) []string {
 			}
 		}
 		if len(shared) > 0 && len(advice) == mostOverlaps {
-			return append(advice, fmt.Sprintf("%s: further policies select these workloads, too", selectorPath))
+			return append(advice, fmt.Sprintf("%s: more policies also select these workloads, and are not listed", selectorPath))
 		}
 		if len(shared) > 0 {
-			advice = append(advice, fmt.Sprintf("%s: %s selects %s, too; a restart then needs both policies to permit it",
+			advice = append(advice, fmt.Sprintf("%s: %s also selects %s, so a restart waits until both policies allow it",
 				selectorPath, other.Title(), selection.Few(shared)))
 		}
 	}
@@ -199,14 +200,16 @@ func atOpenings(a advised) []string {
 	if !a.parsed.Schedule.NextOpening(a.now).Never {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s: never open within the next 366 days, so no change leads to a restart", windowsPath)}
+	return []string{fmt.Sprintf("%s: the schedule is never open within the next 366 days, so every restart is blocked; check the Allow "+
+		"and Deny windows", windowsPath)}
 }
 
 func atEndlessWindows(a advised) []string {
 	var advice []string
 	for _, i := range a.parsed.Schedule.Endless(a.now) {
 		window := a.spec.Schedule.Windows[i]
-		advice = append(advice, fmt.Sprintf("%s: begins again before its %s are over, so it is always active",
+		advice = append(advice, fmt.Sprintf("%s: the window starts again before its duration of %s is over, so it is always active; "+
+			"shorten the duration",
 			windowsPath.Index(i), window.Duration))
 	}
 	return advice
@@ -217,7 +220,8 @@ func atRewrittenDates(a advised) []string {
 	var advice []string
 	for i, window := range a.spec.Schedule.Windows {
 		if date, midnight := strings.CutSuffix(window.Until, "T00:00:00Z"); midnight {
-			advice = append(advice, fmt.Sprintf("%s.until: ends as %s begins in UTC; to include that day write %q, with the quotes",
+			advice = append(advice, fmt.Sprintf("%s.until: the window ends at the start of %s (00:00 UTC); to include that day, write %q "+
+				"with the quotes",
 				windowsPath.Index(i), date, date))
 		}
 	}
@@ -230,7 +234,7 @@ func atQuiet(a advised) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("spec.restart.maxQuiet: %s is less than the quietPeriod of %s, "+
-		"so no change waits for the whole quiet period", most.Duration, quiet.Duration)}
+		"so KICK never waits for the whole quiet period; raise maxQuiet or lower quietPeriod", most.Duration, quiet.Duration)}
 }
 
 // argoCDInstance is a common custom tracking label. Argo CD's default label proves nothing, because most Helm charts set it too.
@@ -253,8 +257,8 @@ func atGitOps(a advised) []string {
 			}
 		}
 		if len(deployed) > 0 {
-			advice = append(advice, fmt.Sprintf("spec.gitOps.provider: None, but %s carries the marks of %s, "+
-				"for which no restart will wait; %s or Auto would", selection.Few(deployed), provider, provider))
+			advice = append(advice, fmt.Sprintf("spec.gitOps.provider: is None, but the labels or annotations of %s show that %s deploys "+
+				"it; to make restarts wait for %[2]s, set %[2]s or Auto", selection.Few(deployed), provider))
 		}
 	}
 	return advice

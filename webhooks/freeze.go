@@ -9,7 +9,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/selection"
 )
 
-// atFreeze tells the writer of a cluster policy without discovery how far it reaches, and what it restrains outside its windows.
+// atFreeze warns which workloads a cluster policy without discovery applies to, and what it restricts outside its windows.
 func atFreeze(a advised) []string {
 	p := a.parsed
 	freezes := len(a.spec.Schedule.Windows) > 0 || p.Suspended
@@ -20,8 +20,8 @@ func atFreeze(a advised) []string {
 	case !freezes:
 		return []string{selection.NoDiscovery + "; " + selection.AddDiscovery}
 	}
-	advice := []string{"spec.discovery: absent, so this policy reaches only workloads that another policy selects; " +
-		"a namespace that deletes its policies escapes it"}
+	advice := []string{"spec.discovery: not set, so this policy applies only to workloads that another policy selects; a team can avoid " +
+		"it by deleting the policies of its namespace"}
 	if p.ScheduleOnly {
 		return advice
 	}
@@ -39,8 +39,8 @@ func atFreeze(a advised) []string {
 		terms = append(terms, fmt.Sprintf("minInterval: %s", p.MinInterval))
 	}
 	if len(terms) > 0 {
-		advice = append(advice, fmt.Sprintf("spec.scheduleOnly: not set, so %s apply at all times, over laxer policies; "+
-			"set it to true for a plain freeze", strings.Join(terms, ", ")))
+		advice = append(advice, fmt.Sprintf("spec.scheduleOnly: not set, so this policy also imposes %s at all times, even where other "+
+			"policies are less strict; set it to true if you only want a freeze", strings.Join(terms, ", ")))
 	}
 	return advice
 }

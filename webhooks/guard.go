@@ -66,7 +66,7 @@ func (g *guard) review(ctx context.Context, request admission.Request, respond f
 	}
 	kind := request.Kind.Kind
 	if !workload.Known(v1alpha1.WorkloadKind(kind)) {
-		return admission.Errored(http.StatusBadRequest, fmt.Errorf("kind %q is no workload KICK knows", kind))
+		return admission.Errored(http.StatusBadRequest, fmt.Errorf("kind %q is not a kind of workload that KICK supports", kind))
 	}
 	old, err := decodeRestartable(request.OldObject, kind)
 	if err != nil {
@@ -135,7 +135,8 @@ func answer(decision verdict, request admission.Request) admission.Response {
 	response := admission.Allowed("")
 	objected, target := objection(decision), writtenTo(request)
 	if decision.runner.Name != "" {
-		objected = decision.runner.ID().String() + " runs this template, and a stamp here starts a release of it; " + objected
+		objected = fmt.Sprintf("%s uses this Pod template, so this restart would start a new release of %[1]s; %s",
+			decision.runner.ID(), objected)
 		target = decision.runner
 	}
 	switch {

@@ -68,7 +68,7 @@ func (v *policyValidator[P]) surplus(ctx context.Context, created P) field.Error
 		path, holder = field.NewPath("metadata", "name"), "cluster"
 	}
 	return field.ErrorList{field.Forbidden(path, fmt.Sprintf(
-		"the %s has %d policies, and the limit is %d; delete one, or select these workloads with a policy that exists",
+		"the %s has %d policies, and the limit is %d; delete a policy, or extend an existing policy to select these workloads",
 		holder, count, v1alpha1.MaxPolicies))}
 }
 

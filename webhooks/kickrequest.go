@@ -29,7 +29,7 @@ const restoredLabel = "velero.io/restore-name"
 // kickRequestPath is where the API server finds the validator of requests.
 const kickRequestPath = "/validate-kick-dev-v1alpha1-kickrequest"
 
-// verbOverride is the right, on kickrequests, to let a restart pass closed windows and GitOps.
+// verbOverride is the permission, on kickrequests, to let a restart bypass closed windows and GitOps checks.
 const verbOverride = "override"
 
 // kickRequestValidator refuses requests with a wrong name, target, requester or time, and overrides without permission.
@@ -55,7 +55,7 @@ func (v *kickRequestValidator) ValidateUpdate(ctx context.Context, old, updated 
 	faults := append(w.metadataFaults(ctx), w.proceedFaults(ctx)...)
 	if updated.Spec.TargetRef != old.Spec.TargetRef {
 		faults = append(faults, field.Forbidden(targetPath,
-			"is immutable: there is one request per workload, and another workload has another request"))
+			"is immutable, because each workload has its own KickRequest; to restart another workload, use kubectl kick restart"))
 	}
 	if updated.Spec.Manual != nil && !equality.Semantic.DeepEqual(old.Spec.Manual, updated.Spec.Manual) {
 		faults = append(faults, w.restartFaults(ctx)...)

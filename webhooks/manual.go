@@ -42,15 +42,17 @@ func validateManual(w manualInput) field.ErrorList {
 	shown := at.UTC().Format(metav1.RFC3339Micro)
 	switch {
 	case at.Sub(w.now).Abs() > requestedAtTolerance:
-		faults = append(faults, field.Invalid(atPath, shown, fmt.Sprintf("must be within 5 minutes of now, which is %s",
+		faults = append(faults, field.Invalid(atPath, shown, fmt.Sprintf("must be within 5 minutes of the current time, which is %s",
 			w.now.UTC().Format(metav1.RFC3339Micro))))
 	case w.old != nil && at.Before(&w.old.RequestedAt):
-		faults = append(faults, field.Invalid(atPath, shown, fmt.Sprintf("must not be before the restart asked for at %s",
+		faults = append(faults, field.Invalid(atPath, shown, fmt.Sprintf("must not be earlier than the previous manual restart, which "+
+			"was requested at %s; write the current time",
 			w.old.RequestedAt.UTC().Format(metav1.RFC3339Micro))))
 	}
 	if w.asked.Override && !w.mayOverride {
 		faults = append(faults, field.Forbidden(manualPath.Child("override"), fmt.Sprintf(
-			"user %q has no right to %s kickrequests.%s in this namespace; without override the restart waits for windows and GitOps",
+			"user %q has no permission to %s kickrequests.%s in this namespace; ask for the role kick-override, or leave out override "+
+				"and let the restart wait for windows and GitOps",
 			w.writer, verbOverride, v1alpha1.GroupVersion.Group)))
 	}
 	return faults
@@ -63,7 +65,7 @@ func validateName(judged *v1alpha1.KickRequest) field.ErrorList {
 		return nil
 	}
 	return field.ErrorList{field.Invalid(field.NewPath("metadata", "name"), judged.Name,
-		fmt.Sprintf("the request of this target is called %q", want))}
+		fmt.Sprintf("must be %q, because the name of a KickRequest is derived from spec.targetRef", want))}
 }
 
 // validateTargetUID compares the target with the UID of the workload, which is empty if the workload does not exist.
@@ -71,10 +73,10 @@ func validateTargetUID(target v1alpha1.TargetRef, uid types.UID) field.ErrorList
 	switch {
 	case uid == "":
 		return field.ErrorList{field.Invalid(targetPath.Child("name"), target.Name,
-			fmt.Sprintf("there is no %s of this name in the namespace", target.Kind))}
+			fmt.Sprintf("there is no %s with this name in the namespace", target.Kind))}
 	case uid != target.UID:
 		return field.ErrorList{field.Invalid(targetPath.Child("uid"), target.UID,
-			fmt.Sprintf("%s %s has another UID: write %q", target.Kind, target.Name, uid))}
+			fmt.Sprintf("%s %s has a different UID: write %q", target.Kind, target.Name, uid))}
 	default:
 		return nil
 	}

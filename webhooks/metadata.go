@@ -33,7 +33,7 @@ func (w *requestWrite) metadataFaults(ctx context.Context) (faults field.ErrorLi
 	} {
 		if !part.harmless && !w.may(ctx, part.verb) {
 			faults = append(faults, field.Forbidden(field.NewPath("metadata", part.name), fmt.Sprintf(
-				"user %q has no right to %s kickrequests.%s in this namespace; to ask for a restart, write only spec.manual",
+				"user %q has no permission to %s kickrequests.%s in this namespace; to request a restart, write only spec.manual",
 				w.writer.Username, part.verb, v1alpha1.GroupVersion.Group)))
 		}
 	}

@@ -21,7 +21,7 @@ func command(verb string, target workload.Key) string {
 	return fmt.Sprintf("kubectl kick %s %s -n %s", verb, target.ID(), target.Namespace)
 }
 
-// named names a policy, and says so if it restarts nothing at present.
+// named names a policy, and says so if it currently restarts nothing.
 func named(p policy.Policy) string {
 	switch {
 	case p.Suspended:
@@ -38,26 +38,29 @@ func objection(of verdict) string {
 	fromManifest := of.rule == ruleDeclared || of.deploy
 	switch {
 	case of.rule == ruleTemplateOnly:
-		return "no policy guards that workload"
+		return "the restart is allowed, because no policy blocks direct restarts of that workload"
 	case of.rule == ruleScheduled:
-		return named(of.policy) + " cannot redirect a restartAt in the future. When it is time, run:"
+		return named(of.policy) + " decides when this workload restarts, so you cannot schedule a restart with a spec.restartAt in the " +
+			"future. When you want the restart, run:"
 	case of.place == workload.RestartAt && fromManifest:
-		return named(of.policy) + " decides when this restarts, and this manifest brings a new spec.restartAt. Remove that field, and run:"
+		return named(of.policy) + " decides when this workload restarts, but this manifest would restart it with a new spec.restartAt. " +
+			"Remove that field from the manifest. For a restart, run:"
 	case of.place == registration.RancherAnnotation && fromManifest:
-		return named(of.policy) + " decides when this restarts, and this manifest brings a new " + string(of.place) +
-			". Remove that annotation from the manifest. For a restart, run:"
+		return named(of.policy) + " decides when this workload restarts, but this manifest would restart it with a new " +
+			string(of.place) + ". Remove that annotation from the manifest. For a restart, run:"
 	case of.place == registration.RancherAnnotation && of.effect == deny:
-		return named(of.policy) + " decides when this restarts, and a new " + string(of.place) + " is a restart. " +
-			"Rancher's Redeploy works with guard: Redirect. Or run:"
+		return named(of.policy) + " decides when this workload restarts, but a new " + string(of.place) +
+			" annotation would restart it. To use Rancher's Redeploy, set guard: Redirect in the policy. Or run:"
 	case of.rule == ruleDeclared:
-		return named(of.policy) + " cannot redirect a restartedAt in a manifest. Remove it, and run:"
+		return named(of.policy) + " decides when this workload restarts, but this manifest would restart it with a new restartedAt " +
+			"annotation. Remove that annotation from the manifest. For a restart, run:"
 	case of.deploy:
-		return named(of.policy) + " decides when this restarts, and this deploy brings a new " + v1alpha1.RestartedAtAnnotation +
-			". Remove that annotation from the manifest or chart. With guard: Warn such a deploy passes, and with guard: Redirect" +
-			" if it also changes the Pod template. For a restart alone, run:"
+		return named(of.policy) + " decides when this workload restarts, but this deploy sets a new " + v1alpha1.RestartedAtAnnotation +
+			". Remove that annotation from the manifest or chart. To allow such deploys, set guard: Warn in the policy; guard: Redirect " +
+			"allows those that also change the Pod template. For a restart alone, run:"
 	case of.effect == deny:
-		return named(of.policy) + " decides when this restarts. Run:"
+		return named(of.policy) + " decides when this workload restarts. To request a restart, run:"
 	default:
-		return "this restart bypasses " + named(of.policy) + ". To ask KICK instead:"
+		return "this restart bypasses " + named(of.policy) + ". To restart when the policy allows it, use:"
 	}
 }

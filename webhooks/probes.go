@@ -58,8 +58,8 @@ func unprobedCanaries(ctx context.Context, scopes *facts.Scopes, judged policy.P
 	if count == 0 {
 		return nil
 	}
-	warning := fmt.Sprintf("spec.restart.canary: %s would go first without a readiness probe, so only a crash would stop a bad change; "+
-		"add a probe", words.Count(count, "workload", "workloads"))
+	warning := fmt.Sprintf("spec.restart.canary: %s would restart first as a canary without a readiness probe, so KICK would notice a "+
+		"bad change only if a container crashes; add a probe", words.Count(count, "workload", "workloads"))
 	if len(names) > 0 {
 		warning += " to " + words.First(mostUnprobed, names, count-len(names))
 	}

@@ -23,7 +23,7 @@ func (w *requestWrite) proceedFaults(ctx context.Context) field.ErrorList {
 	}
 	if word.Override && !w.may(ctx, verbOverride) {
 		faults = append(faults, field.Forbidden(path.Child("override"), fmt.Sprintf(
-			"user %q has no right to %s kickrequests.%s in namespace %s",
+			"user %q has no permission to %s kickrequests.%s in namespace %s; ask for the role kick-override",
 			w.writer.Username, verbOverride, v1alpha1.GroupVersion.Group, w.updated.Namespace)))
 	}
 	return faults

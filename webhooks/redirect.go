@@ -69,7 +69,8 @@ func (r *redirector) redirect(ctx context.Context, written admission.Request, ch
 	carried := change.old.GetAnnotations()[wish.Annotation]
 	switch asked := wish.New(written.UserInfo.Username, change.stamp, r.guard.clock.Now()); {
 	case present.Spec.TargetRef.UID == uid && asked.Repeats(present):
-		warnings = append(warnings, "this value of "+string(change.place)+" was written before, and asks for no further restart")
+		warnings = append(warnings, "this value of "+string(change.place)+" has already requested a restart, so KICK does not restart "+
+			"the workload again")
 	case !ptr.Deref(written.DryRun, false): // A tool that compares by a dry run would take a wish for drift.
 		key, err := r.guard.ledger.Key(ctx)
 		if err != nil {
@@ -106,8 +107,8 @@ func (r *redirector) when(ctx context.Context, written admission.Request, decisi
 	case block != nil && block.OpensAt != "":
 		return fmt.Sprintf("at %s, when %s opens", block.OpensAt, strings.Join(block.Policies, " and "))
 	case len(scope.Policies) > 1:
-		return "when its policies permit"
+		return "when all its policies allow it"
 	default:
-		return "when " + named(decision.policy) + " permits"
+		return "when " + named(decision.policy) + " allows it"
 	}
 }

@@ -46,7 +46,7 @@ func decodeRestartable(raw runtime.RawExtension, kind string) (restartable, erro
 		return seen, err
 	}
 	if seen.Kind != "" && seen.Kind != kind {
-		return seen, fmt.Errorf("it is a %q and not the %s that is to be judged", seen.Kind, kind)
+		return seen, fmt.Errorf("its kind is %q, but the admission request is for a %s", seen.Kind, kind)
 	}
 	seen.Kind = kind
 	return seen, nil

@@ -15,7 +15,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
-// may asks the API server whether the writer has a right to this request.
+// may asks the API server whether the writer has a permission on this request.
 func (w *requestWrite) may(ctx context.Context, verb string) bool {
 	review := &authorizationv1.LocalSubjectAccessReview{
 		ObjectMeta: metav1.ObjectMeta{Namespace: w.updated.Namespace},
@@ -25,7 +25,7 @@ func (w *requestWrite) may(ctx context.Context, verb string) bool {
 	}
 	if err := w.reviews.Create(ctx, review); err != nil {
 		name := client.ObjectKeyFromObject(w.updated)
-		w.err = cmp.Or(w.err, fmt.Errorf("ask whether %s may %s request %s: %w", w.writer.Username, verb, name, err))
+		w.err = cmp.Or(w.err, fmt.Errorf("check whether %s has permission to %s request %s: %w", w.writer.Username, verb, name, err))
 	}
 	return review.Status.Allowed
 }
@@ -37,7 +37,7 @@ func (w *requestWrite) clusterOverrideFaults(ctx context.Context, parent *field.
 	case !clusterOverride:
 		return nil
 	case !override:
-		return field.ErrorList{field.Invalid(path, true, "extends an override: set override too")}
+		return field.ErrorList{field.Invalid(path, true, "works only together with override: also set override to true")}
 	}
 	review := &authorizationv1.SubjectAccessReview{
 		Spec: reviewOf(w.writer, v1alpha1.GroupVersion, authorizationv1.ResourceAttributes{
@@ -45,13 +45,14 @@ func (w *requestWrite) clusterOverrideFaults(ctx context.Context, parent *field.
 		}),
 	}
 	if err := w.reviews.Create(ctx, review); err != nil {
-		w.err = cmp.Or(w.err, fmt.Errorf("ask whether %s may override cluster policies: %w", w.writer.Username, err))
+		w.err = cmp.Or(w.err, fmt.Errorf("check whether %s has permission to override cluster policies: %w", w.writer.Username, err))
 	}
 	if review.Status.Allowed {
 		return nil
 	}
 	return field.ErrorList{field.Forbidden(path, fmt.Sprintf(
-		"user %q has no right to %s clusterkickpolicies.%s; only a ClusterRoleBinding gives it",
+		"user %q has no permission to %s clusterkickpolicies.%s; ask for a ClusterRoleBinding to the role kick-cluster-override (a "+
+			"RoleBinding is not enough)",
 		w.writer.Username, verbOverride, v1alpha1.GroupVersion.Group))}
 }
 

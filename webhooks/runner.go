@@ -28,7 +28,8 @@ func (g *guard) runnerOf(ctx context.Context, request admission.Request) *runner
 		found, err = g.scopes.Workloads.Runner(ctx, written)
 	}
 	if err != nil {
-		logf.FromContext(ctx).V(1).Info("judging a restart without knowing who runs the template", "error", err.Error())
+		logf.FromContext(ctx).V(1).Info("cannot tell whether another workload uses this Pod template; checking the restart without that",
+			"error", err.Error())
 	}
 	if found == nil {
 		return nil

@@ -23,7 +23,8 @@ func Advice(ctx context.Context, scopes *facts.Scopes, clock Clock, judged v1alp
 	parsed, _ := policy.Parse(judged)
 	parsed.WithoutSecrets = scopes.WithoutSecrets
 	if parsed.Cluster && !scopes.ClusterWide() {
-		return []string{"KICK is installed for some namespaces only, and ignores every ClusterKickPolicy"}
+		return []string{"KICK is installed for some namespaces only (the chart value watchNamespaces), and ignores every " +
+			"ClusterKickPolicy; create a KickPolicy in each namespace instead"}
 	}
 	around := surroundings{now: clock.Now(), reserved: judged.GetNamespace() == scopes.Reserved}
 	namespaces, err := scopes.NamespacesOf(ctx, judged)
@@ -39,12 +40,12 @@ func Advice(ctx context.Context, scopes *facts.Scopes, clock Clock, judged v1alp
 		missed = append(missed, missedRunners(ctx, scopes, parsed, workloads)...)
 	}
 	if around.listed = err == nil; err != nil {
-		logf.FromContext(ctx).Error(err, "admitting a policy without checking it against its namespaces")
+		logf.FromContext(ctx).Error(err, "cannot read the workloads of a policy; accepting the policy without warnings about them")
 	}
 	warnings := append(advise(judged, parsed, around), unprobedCanaries(ctx, &listing, parsed, namespaces, may)...)
 	if len(missed) > 0 {
-		warnings = append(warnings, "spec.discovery.workloadSelector: KICK never restarts a workload that only lends its template, "+
-			"and no policy manages the one that runs it; select "+words.Some(missed))
+		warnings = append(warnings, "spec.discovery.workloadSelector: KICK never restarts a Deployment that only provides the Pod "+
+			"template for another workload, and no policy manages that other workload; select "+words.Some(missed))
 	}
 	return warnings
 }
@@ -86,7 +87,8 @@ func overrides(own policy.Policy, others []policy.Policy, workloads []*workload.
 			name += " in namespace " + selected[i].Key.Namespace
 		}
 		for _, lost := range other.Overrides(own, shared, now) {
-			warnings = append(warnings, fmt.Sprintf("spec.%s: %s has no effect where %s applies too, unless you set it there as well",
+			warnings = append(warnings, fmt.Sprintf("spec.%s: %s has no effect on workloads that %s also selects, unless you set it in "+
+				"that policy too",
 				lost.Field, lost.Value, name))
 		}
 		for _, lost := range own.Overrides(other, shared, now) {

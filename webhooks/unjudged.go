@@ -41,7 +41,7 @@ func (v verdictsOnly) Handle(ctx context.Context, request admission.Request) (re
 	response = v.next.Handle(ctx, request)
 	if verdictOf(response) == report.AdmissionDenied || len(response.Patches) > 0 {
 		if err := v.sight(); err != nil { // Either answer sends people to KICK, which could do nothing for them.
-			response = admission.Errored(http.StatusServiceUnavailable, fmt.Errorf("KICK does not see the cluster: %w", err))
+			response = admission.Errored(http.StatusServiceUnavailable, fmt.Errorf("KICK has no current view of the cluster: %w", err))
 		}
 	}
 	if v.refused != nil && verdictOf(response) == report.AdmissionDenied {

@@ -31,27 +31,27 @@ annotations:
       version: v1alpha1
       name: kickpolicies.kick.dev
       displayName: KickPolicy
-      description: Says which workloads of a namespace KICK manages, and when it may restart them.
+      description: Defines which workloads of a namespace KICK manages, and when it may restart them.
     - kind: KickRequest
       version: v1alpha1
       name: kickrequests.kick.dev
       displayName: KickRequest
-      description: Follows the restarts of one workload.
+      description: Shows the status and history of the restarts of one workload.
     - kind: ClusterKickPolicy
       version: v1alpha1
       name: clusterkickpolicies.kick.dev
       displayName: ClusterKickPolicy
-      description: Manages or restrains the workloads of many namespaces.
+      description: Manages workloads, or restricts their restarts, across many namespaces.
     - kind: KickNotification
       version: v1alpha1
       name: kicknotifications.kick.dev
       displayName: KickNotification
-      description: Sends messages about restarts.
+      description: Sends messages about restarts to a chat or an HTTP endpoint.
     - kind: KickLedger
       version: v1alpha1
       name: kickledgers.kick.dev
       displayName: KickLedger
-      description: Holds KICK's own records of Secrets and ConfigMaps.
+      description: Stores KICK's internal records of changes to Secrets and ConfigMaps.
   artifacthub.io/crdsExamples: |
     - apiVersion: kick.dev/v1alpha1
       kind: KickPolicy

@@ -19,15 +19,15 @@ func (o *options) bindNotifications(flags *flag.FlagSet) {
 	flags.StringVar(&o.notifications.Cluster, "cluster-name", "", "Name of this cluster in the messages of KickNotifications.")
 	flags.Func("notification-hosts",
 		"Hosts that KickNotifications may send to, separated by commas, such as hooks.example.com, *.example.com or "+
-			"https://hooks.example.com:8443; without any, no message is sent. May be given several times.",
+			"https://hooks.example.com:8443; if the list is empty, KICK sends no messages. You can repeat the flag.",
 		func(text string) error {
 			hosts, err := notify.ParseHosts(words.Split(text))
 			o.notifications.Hosts = append(o.notifications.Hosts, hosts...)
 			return err
 		})
 	flags.Func("notification-secrets",
-		"Secrets, as namespace/name and separated by commas, that KickNotifications may use even if they lack the label. "+
-			"May be given several times.",
+		"Secrets, as namespace/name and separated by commas, that KickNotifications may use without the label kick.dev/notification. You "+
+			"can repeat the flag.",
 		func(text string) error {
 			for _, item := range words.Split(text) {
 				namespace, name, found := strings.Cut(item, "/")
@@ -57,7 +57,7 @@ func (o *options) bindGitOps(flags *flag.FlagSet) {
 // bindTraces binds the flag that names a collector of traces.
 func (o *options) bindTraces(flags *flag.FlagSet) {
 	flags.Func("otlp-traces-endpoint",
-		"URL of a collector that takes OTLP over gRPC, such as http://collector.observability:4317; https:// uses TLS. "+
+		"URL of a collector that accepts OTLP over gRPC, such as http://collector.observability:4317; https:// uses TLS. "+
 			"KICK sends a trace for each change that it handles. OpenTelemetry's environment variables set headers, certificates "+
 			"and sampling. (default none, and no traces)",
 		func(text string) (err error) {

@@ -70,7 +70,7 @@ func run(o options) error {
 		"leaderElection", o.leaderElect, "webhook", o.webhook, "metrics", o.metricsAddress)
 	err = r.mgr.Start(ctx)
 	if process.LostLead(err) && ctx.Err() == nil {
-		ctrl.Log.Info("the lead is lost, beginning anew")
+		ctrl.Log.Info("lost the leader election; restarting the manager")
 		err = process.Reexec()
 	}
 	if err != nil {

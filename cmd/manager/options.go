@@ -97,22 +97,22 @@ func (o *options) bindController(flags *flag.FlagSet) {
 	flags.BoolVar(&o.followSecrets, "follow-secrets", true,
 		"Restart workloads when their Secrets change. If false, KICK needs no permission on Secrets outside its own namespace.")
 	flags.BoolVar(&o.leaderElect, "leader-elect", true,
-		"Elect a leader among the replicas. Only a single replica may run without an election.")
+		"Elect a leader among the replicas. Turn this off only if you run a single replica.")
 	flags.IntVar(&o.replicas, "replicas", 1,
-		"How many replicas are meant to run: more than one is refused without --leader-elect.")
+		"Number of replicas in the Deployment. With more than one, the manager refuses to start without --leader-elect.")
 	flags.DurationVar(&o.requestTTL, "request-ttl", history.DefaultRequestTTL,
 		"How long a KickRequest is kept after it ends. A failed request stays at least until its workload has rolled out with the change.")
 	flags.DurationVar(&o.historyTTL, "history-ttl", history.DefaultTTL,
 		"How long a KickRequest that has restarted its workload is kept after it ends, if that is longer than --request-ttl. "+
 			"The default applies only if --request-ttl is not given.")
 	flags.IntVar(&o.workers, "workers", 32,
-		"How many sources, and how many workloads, KICK reconciles at the same time.")
+		"How many Secrets and ConfigMaps, and how many workloads, KICK reconciles at the same time.")
 	flags.IntVar(&o.maxConcurrent, "max-concurrent-restarts", gate.DefaultClusterLimit,
 		"How many workloads of the cluster may be restarting at the same time; 0 sets no limit.")
 	flags.Float64Var(&o.kubeAPIQPS, "kube-api-qps", 500,
-		"Requests per second to the API server for each kind of object, on average.")
+		"Sustained requests per second to the API server, for each kind of object.")
 	flags.IntVar(&o.kubeAPIBurst, "kube-api-burst", 1000,
-		"Requests to the API server for each kind of object at once, after a pause.")
+		"Maximum burst of requests to the API server, for each kind of object.")
 }
 
 // bindServers binds the flags of the metrics, probe, profiling and webhook servers.
@@ -120,23 +120,23 @@ func (o *options) bindServers(flags *flag.FlagSet) {
 	flags.StringVar(&o.metricsAddress, "metrics-bind-address", ":8443",
 		"Address of the metrics endpoint, served over TLS; 0 turns it off.")
 	flags.BoolVar(&o.metricsAuth, "metrics-auth", true,
-		"Require a bearer token with the right to get /metrics. If false, every client that reaches the port can read the metrics.")
+		"Require a bearer token with permission to get /metrics. If false, every client that reaches the port can read the metrics.")
 	flags.StringVar(&o.probeAddress, "health-probe-bind-address", ":8081",
 		"Address of /healthz and /readyz.")
 	flags.StringVar(&o.pprofAddress, "pprof-bind-address", "0",
 		"Address of /debug/pprof, such as localhost:6060; 0 turns it off. The endpoint has no authentication.")
 	flags.BoolVar(&o.webhook, "webhook", true,
-		"Serve the admission webhooks. Without them KICK needs no certificate, only the CRDs validate objects, and KickRequests "+
-			"override nothing.")
+		"Serve the admission webhooks. Without them KICK needs no certificate, only the CRDs validate objects, and KICK ignores override "+
+			"in KickRequests.")
 	flags.IntVar(&o.webhookPort, "webhook-port", 9443,
 		"Port of the admission webhooks.")
 	flags.StringVar(&o.webhookCertDir, "webhook-cert-dir", "/etc/kick/webhook-certs",
-		"Directory with the webhook's tls.crt and tls.key; read again when they change.")
+		"Directory with the webhook's tls.crt and tls.key; KICK reloads the files when they change.")
 	flags.StringVar(&o.webhookConfiguration, "webhook-configuration", "",
 		"ValidatingWebhookConfiguration that has to trust the webhook's certificate before a replica is ready; empty means that readiness "+
 			"does not depend on it. With --webhook-cert-secret the manager writes the caBundle of both configurations of this name.")
 	flags.StringVar(&o.webhookCertSecret, "webhook-cert-secret", "",
-		"Secret in KICK's namespace in which the manager keeps a certificate that it makes and renews itself; empty means that the "+
+		"Secret in KICK's namespace in which the manager keeps a self-signed certificate that it creates and renews; empty means that the "+
 			"certificate is in --webhook-cert-dir.")
 	flags.StringVar(&o.webhookService, "webhook-service", "",
 		"Service of the webhooks in KICK's namespace, for which the certificate in --webhook-cert-secret is issued.")
@@ -145,13 +145,14 @@ func (o *options) bindServers(flags *flag.FlagSet) {
 // bindGuard binds the flags that exempt users from the guard.
 func (o *options) bindGuard(flags *flag.FlagSet) {
 	flags.StringVar(&o.serviceAccount, "service-account-name", os.Getenv("SERVICE_ACCOUNT_NAME"),
-		"Name of KICK's own service account, whose restarts the guard lets pass; the default is the environment variable "+
+		"Name of KICK's own service account, whose restarts the webhook always allows; the default is the environment variable "+
 			"SERVICE_ACCOUNT_NAME.")
 	flags.Func("guard-exempt-users",
-		"Users who may restart managed workloads by hand, separated by commas; may be given several times.",
+		"Users who may restart managed workloads directly, as with kubectl rollout restart, separated by commas. You can repeat the flag.",
 		extendList(&o.exempt.Users))
 	flags.Func("guard-exempt-groups",
-		"Groups whose members may restart managed workloads by hand, separated by commas; may be given several times.",
+		"Groups whose members may restart managed workloads directly, as with kubectl rollout restart, separated by commas. You can "+
+			"repeat the flag.",
 		extendList(&o.exempt.Groups))
 }
 
@@ -184,7 +185,8 @@ func (o options) validate() error {
 	}
 	selfSigned, located := o.webhookCertSecret != "", o.webhookService != "" && o.webhookConfiguration != ""
 	refuse(selfSigned && !located,
-		"--webhook-cert-secret needs --webhook-service and --webhook-configuration: name the webhooks' Service and their registration")
+		"--webhook-cert-secret needs --webhook-service and --webhook-configuration: name the webhooks' Service and their "+
+			"ValidatingWebhookConfiguration")
 	refuse(o.namespace == "", "--namespace is empty and POD_NAMESPACE is not set: set one of them to KICK's namespace")
 	refuse(o.requestTTL <= 0, "--request-ttl=%s must be positive, for example 24h", o.requestTTL)
 	refuse(o.historyTTL < 0, "--history-ttl=%s must not be negative; 720h is 30 days", o.historyTTL)
@@ -192,22 +194,23 @@ func (o options) validate() error {
 	refuse(o.maxConcurrent < 0, "--max-concurrent-restarts=%d must not be negative; 0 sets no limit", o.maxConcurrent)
 	refuse(o.kubeAPIQPS <= 0 || o.kubeAPIBurst <= 0,
 		"--kube-api-qps=%g and --kube-api-burst=%d must be positive", o.kubeAPIQPS, o.kubeAPIBurst)
-	refuse(o.webhookPort < 1 || o.webhookPort > 65535, "--webhook-port=%d is not a port", o.webhookPort)
+	refuse(o.webhookPort < 1 || o.webhookPort > 65535, "--webhook-port=%d is not a port; write a number from 1 to 65535", o.webhookPort)
 	refuse(o.replicas > 1 && !o.leaderElect,
-		"--replicas=%d needs --leader-elect: two managers without a leader restart workloads twice", o.replicas)
+		"--replicas=%d needs --leader-elect: two managers without leader election would restart workloads twice", o.replicas)
 	for i, name := range o.watchNamespaces {
 		for _, fault := range validation.ValidateNamespaceName(name, false) {
 			faults = append(faults, fmt.Errorf("--watch-namespaces: %q is not a valid namespace name: %s", name, fault))
 		}
-		refuse(slices.Contains(o.watchNamespaces[:i], name), "--watch-namespaces names %q twice", name)
-		refuse(name == o.namespace, "--watch-namespaces names %q, KICK's own namespace, which is never managed", name)
+		refuse(slices.Contains(o.watchNamespaces[:i], name), "--watch-namespaces names %q twice; list each namespace once", name)
+		refuse(name == o.namespace, "--watch-namespaces names %q, KICK's own namespace, which KICK never manages; remove it from the list",
+			name)
 	}
 	if len(o.watchNamespaces) > 0 {
 		refuse(o.metricsAuth && o.metricsAddress != noMetrics,
-			"--metrics-auth needs cluster-wide rights, which --watch-namespaces avoids: "+
+			"--metrics-auth needs cluster-wide permissions, which --watch-namespaces avoids: "+
 				"set --metrics-auth=false, or --metrics-bind-address=0 for no metrics")
 		refuse(o.webhookConfiguration != "" && !selfSigned,
-			"--webhook-configuration needs cluster-wide rights: leave it out with --watch-namespaces")
+			"--webhook-configuration needs cluster-wide permissions: leave it out with --watch-namespaces")
 	}
 	return errors.Join(faults...)
 }

@@ -160,7 +160,7 @@ func (r *replica) addWebhooks() error {
 	if r.keeper != nil {
 		expiry = r.keeper.Expiry
 		if err := r.mgr.Add(r.keeper); err != nil {
-			return fmt.Errorf("add the keeper of the certificate: %w", err)
+			return fmt.Errorf("set up the renewal of the webhook certificate: %w", err)
 		}
 	}
 	report.RegisterCertificate(metrics.Registry, expiry)

@@ -117,7 +117,7 @@ type verdict struct {
 }
 
 // inForce is the verdict for a working notification.
-var inForce = verdict{reason: v1alpha1.ReasonSucceeded, message: "messages are sent"}
+var inForce = verdict{reason: v1alpha1.ReasonSucceeded, message: "KICK is ready to send messages to the receiver"}
 
 // save stores a changed status, and then emits an event if the reason changed.
 func (r *Controller) save(ctx context.Context, present *v1alpha1.KickNotification, v verdict, trial *v1alpha1.NotificationTest) error {

@@ -119,7 +119,7 @@ func (d *delivery) discard(ctx context.Context) error {
 		if d.asked(event.Type) && (!event.Expired(d.now) || d.stillWaiting(event)) {
 			continue
 		}
-		if err := d.giveUp(ctx, event, "it is too old, or no longer asked for"); err != nil {
+		if err := d.giveUp(ctx, event, "the message is too old, or the KickNotification no longer subscribes to this event"); err != nil {
 			return err
 		}
 	}
@@ -170,7 +170,7 @@ func (d *delivery) send(ctx context.Context, endpoint notify.Endpoint) error {
 		return d.giveUp(ctx, event, outcome.Failure)
 	}
 	d.Metrics.Notified(format, report.MessageFailed)
-	log.Info("could not send a message; will be tried again", "reason", outcome.Failure)
+	log.Info("could not send a message; will retry", "reason", outcome.Failure)
 	return nil
 }
 
@@ -207,6 +207,6 @@ func (d *delivery) recheck() time.Duration {
 
 func (d *delivery) giveUp(ctx context.Context, event notify.Event, reason string) error {
 	d.Metrics.Notified(d.notification.Spec.Format, report.MessageDropped)
-	d.log(ctx, event).Info("gave a message up", "reason", reason)
+	d.log(ctx, event).Info("dropped a message", "reason", reason)
 	return d.settle(ctx, event)
 }

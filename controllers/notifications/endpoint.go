@@ -76,8 +76,8 @@ func (d *delivery) checkEndpoint(name types.NamespacedName, endpoint notify.Endp
 		return unusable(v1alpha1.ReasonSecretInvalid, "the Secret %s cannot be used: %w", name.Name, err)
 	case !d.Permitted.Hosts.Permit(endpoint.URL):
 		return unusable(v1alpha1.ReasonHostNotPermitted,
-			"this installation of KICK permits no messages to the host of the URL in the Secret %s; "+
-				"have it added to notifications.allowedHosts of the chart (--notification-hosts)", name.Name)
+			"KICK is not allowed to send messages to the host of the URL in the Secret %s; ask your administrator to add the host to the "+
+				"chart value notifications.allowedHosts (--notification-hosts)", name.Name)
 	default:
 		return nil
 	}
@@ -118,15 +118,16 @@ func (d *delivery) verdict() verdict {
 	case receiver.Gone:
 		return verdict{
 			reason: v1alpha1.ReasonReceiverGone, stalled: true, pause: &v1alpha1.NotificationPause{SecretVersion: d.state.namedBy},
-			message: fmt.Sprintf("%s: it is gone, and is sent nothing until this notification or what the Secret %s says changes",
+			message: fmt.Sprintf("%s, which means that it no longer exists; KICK sends nothing until you change this KickNotification, "+
+				"or the URL or headers in the Secret %s",
 				receiver.Failure, d.notification.Spec.SecretRef.Name),
 		}
 	case failure == "":
 		return inForce
 	}
-	then := "; messages are kept and sent again"
+	then := "; KICK keeps the messages and retries"
 	if len(d.unsent) == 0 {
-		then = "; the message was given up"
+		then = "; KICK dropped the message"
 	}
 	v := verdict{reason: v1alpha1.ReasonDeliveryFailing, message: failure + then, failing: true}
 	if d.now.Before(receiver.Until) {

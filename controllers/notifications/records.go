@@ -37,8 +37,8 @@ func (d *delivery) keep(ctx context.Context) error {
 		}
 		if len(record.Pending) == len(before.Pending) {
 			d.Metrics.Notified(d.notification.Spec.Format, report.MessageDropped)
-			ctrl.LoggerFrom(ctx).Info("gave a message up", "request", request.Name, "workload", event.Workload.Name,
-				"reason", "there are newer ones, and the request has no room for more")
+			ctrl.LoggerFrom(ctx).Info("dropped a message", "request", request.Name, "workload", event.Workload.Name,
+				"reason", "the KickRequest has too many undelivered messages, and KICK keeps the newer ones")
 		}
 		if err := d.write(ctx, request, record); err != nil {
 			return err

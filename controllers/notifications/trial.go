@@ -40,7 +40,7 @@ func (d *delivery) try(ctx context.Context, endpoint notify.Endpoint) error {
 	case d.state.fault != nil || receiver.Gone:
 		d.endTrial(ctx, d.verdict().message)
 	case d.now.Before(receiver.Until):
-		d.endTrial(ctx, "the receiver has asked for a pause until "+receiver.Until.UTC().Format(time.RFC3339))
+		d.endTrial(ctx, "the receiver has asked KICK to send nothing until "+receiver.Until.UTC().Format(time.RFC3339))
 	case d.state.receiver.take(d.now, notify.Receiver.FreeForTrial):
 		outcome, err := d.attempt(ctx, endpoint, notify.Trial(d.notification, d.now))
 		if err != nil {

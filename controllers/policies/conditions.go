@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 func newCondition(kind string, holds bool, reason, message string) metav1.Condition {
@@ -45,17 +46,17 @@ const maxShared = 8
 func scopeExclusive(shared map[string]int) metav1.Condition {
 	if len(shared) == 0 {
 		return newCondition(v1alpha1.ConditionScopeExclusive, true, v1alpha1.ReasonNoOverlap,
-			"no other policy selects a workload of this one")
+			"no other policy selects any of this policy's workloads")
 	}
 	var others []string
 	for _, name := range slices.Sorted(maps.Keys(shared)) {
-		others = append(others, fmt.Sprintf("%s (%d)", name, shared[name]))
+		others = append(others, fmt.Sprintf("%s (%s)", name, words.Count(shared[name], "workload", "workloads")))
 	}
 	if len(others) > maxShared {
-		others = append(others[:maxShared], fmt.Sprintf("%d more policies", len(shared)-maxShared))
+		others = append(others[:maxShared], words.Count(len(shared)-maxShared, "more policy", "more policies"))
 	}
 	return newCondition(v1alpha1.ConditionScopeExclusive, false, v1alpha1.ReasonSharedWorkloads,
-		"other policies, all of which have to permit a restart, select workloads of this one too: "+strings.Join(others, ", "))
+		"other policies also select workloads of this policy, so a restart waits until all of them allow it: "+strings.Join(others, ", "))
 }
 
 // scheduleCurrent points out the windows with dates that are over.
@@ -64,5 +65,5 @@ func scheduleCurrent(over []string) metav1.Condition {
 		return newCondition(v1alpha1.ConditionScheduleCurrent, false, v1alpha1.ReasonWindowOver, strings.Join(over, ". "))
 	}
 	return newCondition(v1alpha1.ConditionScheduleCurrent, true, v1alpha1.ReasonNoWindowOver,
-		"every window with dates is active or still to come")
+		"no window with fixed dates has ended yet")
 }

@@ -100,14 +100,14 @@ func (r *Controller) announce(old, stored v1alpha1.Policy) {
 func (r *Controller) conditions(
 	ctx context.Context, status *v1alpha1.KickPolicyStatus, present v1alpha1.Policy, parsed policy.Policy, faults field.ErrorList,
 ) {
-	stalled, reason, message := false, v1alpha1.ReasonSucceeded, "the policy is in force"
+	stalled, reason, message := false, v1alpha1.ReasonSucceeded, "the policy is in effect"
 	if freeze := parsed.Schedule.Freeze(r.Now()); freeze != "" {
-		message += ", and " + freeze
+		message += ", and restarts are " + freeze
 	}
 	switch {
 	case present.GetNamespace() == r.Scopes.Reserved:
 		stalled, reason = true, v1alpha1.ReasonReservedNamespace
-		message = "KICK does not manage its own namespace; move the policy to another one"
+		message = "KICK does not manage its own namespace; move the policy to the namespace of your workloads"
 	case len(faults) > 0:
 		stalled, reason, message = true, v1alpha1.ReasonSelectorInvalid, policy.Brief(faults).ToAggregate().Error()
 		switch {
@@ -119,14 +119,15 @@ func (r *Controller) conditions(
 		}
 	case !parsed.Suspended && !parsed.DryRun && parsed.Schedule.NextOpening(r.Now()).Never:
 		reason = v1alpha1.ReasonNeverOpens
-		message = "the policy is in force, and its schedule does not open within the next 366 days: " +
-			"restarts wait until spec.schedule is changed"
+		message = "the policy is in effect, but its schedule does not open within the next 366 days: restarts wait until you change " +
+			"spec.schedule"
 	case parsed.DryRun && !parsed.Suspended:
-		message = "the policy is in force as a dry run: it restarts nothing"
+		message = "the policy is a dry run: KICK reports which workloads it would restart, but this policy restarts nothing"
 	case parsed.Suspended:
-		reason, message = v1alpha1.ReasonSuspended, "changes are observed, restarts wait until spec.suspend is false"
+		reason, message = v1alpha1.ReasonSuspended, "the policy is suspended: KICK records changes, but restarts wait until you set "+
+			"spec.suspend to false"
 		if !parsed.Cluster {
-			message += ", except where an active policy manages the workload too"
+			message += ", except for workloads that an active policy also manages"
 		}
 	case r.lacksProvider(ctx, parsed):
 		stalled, reason, message = true, v1alpha1.ReasonProviderUnavailable, gitops.NotInstalled(parsed.Provider)

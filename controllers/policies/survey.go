@@ -27,9 +27,11 @@ type survey struct {
 func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Policy, parsed policy.Policy) (survey, error) {
 	switch {
 	case present.GetNamespace() == scopes.Reserved:
-		return survey{match: selection.Finding{Reason: v1alpha1.ReasonReservedNamespace, Message: "no policy selects anything here"}}, nil
+		return survey{match: selection.Finding{Reason: v1alpha1.ReasonReservedNamespace, Message: "policies select nothing in KICK's own " +
+			"namespace"}}, nil
 	case !parsed.SelectorsValid:
-		return survey{match: selection.Finding{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector or reloader is invalid"}}, nil
+		return survey{match: selection.Finding{Reason: v1alpha1.ReasonSelectorInvalid, Message: "a selector or spec.discovery.reloader " +
+			"is invalid; the Ready condition has the error"}}, nil
 	}
 	t := tally{scopes: scopes, consumed: map[source.Key]labels.Set{}, admitted: sets.Set[source.Key]{}}
 	t.shared = map[string]int{}
@@ -54,7 +56,7 @@ func takeSurvey(ctx context.Context, scopes *facts.Scopes, present v1alpha1.Poli
 	}
 	switch {
 	case parsed.OnlyRestrains && t.workloads == 0:
-		t.match.Message = selection.NoDiscovery + "; there are none; " + selection.AddDiscovery
+		t.match.Message = selection.NoDiscovery + "; there are currently no such workloads; " + selection.AddDiscovery
 	case parsed.OnlyRestrains:
 		t.match.Message = selection.NoDiscovery
 	case parsed.Cluster: // Every user may read its status.

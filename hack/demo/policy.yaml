@@ -1,4 +1,4 @@
-# KICK may restart every workload of the shop, whatever Secret or ConfigMap of theirs changes.
+# KICK restarts any workload in this namespace when a Secret or ConfigMap that it uses changes.
 apiVersion: kick.dev/v1alpha1
 kind: KickPolicy
 metadata:

@@ -1,5 +1,5 @@
-# Three workloads of a shop. web and orders consume the Secret db-credentials, in two of the ways there
-# are; log-agent consumes a ConfigMap of its own. On the testbed their Pods take a moment to start, so that
+# Three workloads of a shop. web and orders use the Secret db-credentials in two different
+# ways; log-agent uses its own ConfigMap. On the testbed their Pods take a moment to start, so that
 # there is a rollout to watch.
 apiVersion: v1
 kind: Secret

@@ -32,7 +32,7 @@ func presentCluster() (cluster, error) {
 	}
 	present := config.Contexts[config.CurrentContext]
 	if present == nil {
-		return cluster{}, errors.New("there is no present context: set KUBECONFIG, or run `kubectl config use-context NAME`. " +
+		return cluster{}, errors.New("the kubeconfig has no current context: set KUBECONFIG, or run `kubectl config use-context NAME`. " +
 			"`make demo` needs no cluster")
 	}
 	// An auth provider writes refreshed tokens back to the files.

@@ -11,9 +11,9 @@ func checkHelmFlags(flags []string) error {
 	for _, flag := range flags {
 		switch name, _, _ := strings.Cut(flag, "="); {
 		case strings.HasPrefix(name, "--kube"):
-			return fmt.Errorf("HELM_FLAGS: %s is refused: choose the cluster with KUBECONFIG or `kubectl config use-context`", name)
+			return fmt.Errorf("HELM_FLAGS: %s is not allowed: choose the cluster with KUBECONFIG or `kubectl config use-context`", name)
 		case name == "--namespace" || strings.HasPrefix(name, "-n"):
-			return fmt.Errorf("HELM_FLAGS: %s is refused: set KICK_NAMESPACE", name)
+			return fmt.Errorf("HELM_FLAGS: %s is not allowed: set KICK_NAMESPACE", name)
 		}
 	}
 	return nil

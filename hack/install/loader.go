@@ -79,7 +79,7 @@ func (in installer) load(ctx context.Context, tool *loader, tag name.Tag, image 
 		err = in.checkLoaded(ctx, tool, tag)
 	}
 	if err != nil {
-		return fmt.Errorf("%w\nTo do without %s, %s", err, tool.program, setImage)
+		return fmt.Errorf("%w\nTo install without %s, %s", err, tool.program, setImage)
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func (in installer) checkLoaded(ctx context.Context, tool *loader, tag name.Tag)
 		images, command := strings.Fields(string(listed)), strings.Join(lister, " ")
 		switch {
 		case err != nil || len(images) == 0: // A running node has some image.
-			in.say("Warning: cannot check that the image has arrived, because `%s` lists no images.", command)
+			in.say("Warning: cannot check that the image was loaded, because `%s` lists no images.", command)
 		case !slices.Contains(images, tag.String()):
 			return fmt.Errorf("%s has not loaded the image: `%s` does not list %s. The output of %[1]s above may say why",
 				tool.program, command, tag)

@@ -18,7 +18,7 @@ import (
 
 func main() {
 	in := installer{out: os.Stdout, pause: 5 * time.Second}
-	flag.StringVar(&in.version, "version", "dev", "version to stamp")
+	flag.StringVar(&in.version, "version", "dev", "version to build into the binaries")
 	flag.StringVar(&in.image, "image", "", "registry/repository to push to; kind, k3d and minikube need none")
 	flag.StringVar(&in.namespace, "namespace", "kick-system", "namespace of the release")
 	uninstall := flag.Bool("uninstall", false, "remove the release")
@@ -107,7 +107,7 @@ func (in installer) announce() (cluster, error) {
 
 // build returns the path of the packaged chart.
 func (in installer) build(ctx context.Context, way route) (string, error) {
-	in.say("\nBuilding KICK and Helm, which takes some minutes the first time")
+	in.say("\nBuilding KICK and Helm, which takes a few minutes the first time")
 	if err := in.run(ctx, "make", "build", helm, "VERSION="+in.version); err != nil {
 		return "", err
 	}
@@ -118,7 +118,7 @@ func (in installer) build(ctx context.Context, way route) (string, error) {
 	}
 	charts, _ := filepath.Glob(filepath.Join(built, "kick-*.tgz")) // The pattern is valid.
 	if len(charts) != 1 {
-		return "", fmt.Errorf("the build has left %d charts in %s instead of one", len(charts), built)
+		return "", fmt.Errorf("the build produced %d charts in %s instead of one", len(charts), built)
 	}
 	return charts[0], nil
 }
@@ -132,13 +132,13 @@ func (in installer) examine(ctx context.Context, target cluster) error {
 	doctor := []string{"doctor", "--context", target.context, "--kick-namespace", in.namespace}
 	found := in.run(ctx, plugin, doctor...)
 	for run := 1; found != nil && run < doctorRuns && ctx.Err() == nil; run++ {
-		in.say("\nThe cluster may still be settling, so the doctor looks again in %s", in.pause)
+		in.say("\nKICK may still be starting, so kubectl kick doctor runs again in %s", in.pause)
 		time.Sleep(in.pause)
 		found = in.run(ctx, plugin, doctor...)
 	}
 	in.say("\nTo use `kubectl kick`, put the plugin on your PATH:\n  export PATH=\"$PWD/bin:$PATH\"")
 	if found != nil {
-		return fmt.Errorf("KICK is installed, but the doctor has found a problem: %w", found)
+		return fmt.Errorf("KICK is installed, but kubectl kick doctor found a problem: %w", found)
 	}
 	return nil
 }

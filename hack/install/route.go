@@ -55,7 +55,8 @@ func chooseRoute(target cluster, nodes []corev1.Node, image string) (route, erro
 		return route{}, fmt.Errorf("context %s does not look like kind, k3d or minikube, so %s", target.context, setImage)
 	}
 	if len(way.architectures) > 1 {
-		return route{}, fmt.Errorf("%s loads one image, but the nodes are %s, so %s", way.loader.program, way.platforms(), setImage)
+		return route{}, fmt.Errorf("%s loads an image for only one platform, but the nodes are %s, so %s",
+			way.loader.program, way.platforms(), setImage)
 	}
 	return way, nil
 }
@@ -84,7 +85,8 @@ func architecturesOf(nodes []corev1.Node) (architectures, unsupported []string) 
 func checkRepository(image string) error {
 	repository, err := name.NewRepository(image, name.StrictValidation)
 	if err != nil {
-		return fmt.Errorf("IMAGE=%q is no registry/repository in lower case and without a tag, such as registry.example.com/you/kick: %w",
+		return fmt.Errorf("IMAGE=%q is not valid: write registry/repository in lower case and without a tag, such as "+
+			"registry.example.com/you/kick: %w",
 			image, err)
 	}
 	if dockerhub.Nested(repository) {
@@ -108,5 +110,5 @@ func (r route) pullAdvice() string {
 	if r.loader != nil {
 		return fmt.Sprintf("If they cannot pull the image, %s has not loaded it: %s", r.loader.program, setImage)
 	}
-	return "A private registry needs a pull secret there, and HELM_FLAGS='--set imagePullSecrets[0].name=NAME'"
+	return "A private registry needs a pull secret in that namespace, and HELM_FLAGS='--set imagePullSecrets[0].name=NAME'"
 }

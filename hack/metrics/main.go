@@ -22,12 +22,12 @@ func main() {
 const head = `<!-- Generated from the registered metrics by "make generate"; DO NOT EDIT. -->
 # Metrics
 
-What the manager serves on its metrics port beside what every Go program and controller-runtime do. No label holds the name
-of a Secret, a ConfigMap or a workload, and nothing is derived from the content of a source. How to let Prometheus read them,
-and the alerts and the dashboard of the chart: [operations.md](operations.md#metrics-alerts-dashboard).
+The manager serves these metrics on its metrics port, in addition to the standard metrics of Go and controller-runtime. No label
+contains the name of a Secret, a ConfigMap or a workload, and no metric is derived from the content of a Secret or ConfigMap.
+[Operations](operations.md#metrics-alerts-dashboard) covers scraping, and the chart's alerts and dashboard.
 
-Requests are counted by every replica from its cache, work by the replica that does it: sum counters, and take the maximum
-of gauges that are the same on every replica. Every series of a counter starts at 0, so increase() sees the first count.
+Each replica counts only its own work, so sum the counters over all replicas. Every replica reports the same gauges about KickRequests
+and policies, so take their maximum. Every series of a counter starts at 0, so increase() includes the first event.
 
 | Metric | Type | Labels | Meaning |
 |---|---|---|---|

@@ -38,7 +38,7 @@ func checkFiles(r *release) error {
 	want := append(r.published(), r.checksum)
 	slices.Sort(want)
 	if !slices.Equal(found, want) {
-		return fmt.Errorf("%s holds %v, want %v", r.out, found, want)
+		return fmt.Errorf("%s contains %v, want %v", r.out, found, want)
 	}
 	return nil
 }
@@ -54,7 +54,7 @@ func checkSums(r *release) error {
 	for line := range strings.Lines(string(list)) {
 		want, file, found := strings.Cut(strings.TrimSuffix(line, "\n"), "  ")
 		if !found {
-			return fmt.Errorf("%s: line %q is no checksum", r.checksum, line)
+			return fmt.Errorf("%s: line %q is not a checksum", r.checksum, line)
 		}
 		summed = append(summed, file)
 		if got, err := sumOf(r.path(file)); err != nil || got != want {
@@ -63,7 +63,7 @@ func checkSums(r *release) error {
 	}
 	slices.Sort(summed)
 	if want := r.published(); !slices.Equal(summed, want) {
-		faults = append(faults, fmt.Errorf("%s is about %v, want %v", r.checksum, summed, want))
+		faults = append(faults, fmt.Errorf("%s lists %v, want %v", r.checksum, summed, want))
 	}
 	return errors.Join(faults...)
 }
@@ -100,7 +100,7 @@ func checkVersion(ctx context.Context, r *release, b binary, path string) error 
 		return err
 	}
 	if !bytes.Contains(content, []byte(r.version)) {
-		return fmt.Errorf("%s does not hold the version %s", b.file(), r.version)
+		return fmt.Errorf("%s does not contain the version %s", b.file(), r.version)
 	}
 	return checkStart(ctx, r, b, content)
 }
@@ -165,10 +165,10 @@ func checkSBOM(r *release, b binary) error {
 		return fmt.Errorf("%s: %w", b.sbom(), err)
 	}
 	if bill.BOMFormat != "CycloneDX" || bill.SpecVersion == "" {
-		return fmt.Errorf("%s is no CycloneDX bill of materials", b.sbom())
+		return fmt.Errorf("%s is not a CycloneDX bill of materials", b.sbom())
 	}
 	if got := bill.Metadata.Component.Version; got != r.version {
-		return fmt.Errorf("%s is about version %q, want %q", b.sbom(), got, r.version)
+		return fmt.Errorf("%s describes version %q, want %q", b.sbom(), got, r.version)
 	}
 	info, err := buildinfo.ReadFile(r.path(b.file()))
 	if err != nil {
@@ -183,7 +183,7 @@ func checkSBOM(r *release, b binary) error {
 			module = module.Replace
 		}
 		if billed[module.Path] != module.Version {
-			return fmt.Errorf("%s says %q of module %s, which the binary has in version %s",
+			return fmt.Errorf("%s lists version %q of module %s, but the binary has version %s",
 				b.sbom(), billed[module.Path], module.Path, module.Version)
 		}
 	}
@@ -254,7 +254,7 @@ func checkPacked(r *release, packed entry, b binary) error {
 		return err
 	}
 	if packed.mode != executable || !bytes.Equal(packed.content, want) {
-		return fmt.Errorf("the program to start is no executable copy of %s", b.file())
+		return fmt.Errorf("the entrypoint is not an executable copy of %s", b.file())
 	}
 	return nil
 }

@@ -6,16 +6,16 @@ metadata:
 spec:
   version: {{.version}}
   homepage: {{$.home}}
-  shortDescription: Show and ask for restarts by KICK
+  shortDescription: Show, explain and request restarts by KICK
   description: |
-    KICK restarts workloads when a Secret or ConfigMap they consume changes: once per change, when permitted.
-    This plugin shows what waits and until when, explains each decision with its evidence, asks for restarts
-    and waits for them, tries policies out, draws calendars and timelines, and finds what is wrong with an
+    KICK restarts workloads when a Secret or ConfigMap that they use changes: once per change, when policies allow it.
+    This plugin shows which restarts are waiting and until when, explains each decision, requests restarts
+    and waits for them, previews policies, draws calendars and timelines, and diagnoses problems of an
     installation. It shows no values of Secrets and ConfigMaps, and reads none.
   caveats: |
-    The cluster needs KICK: {{$.home}}
+    Most commands need KICK in the cluster: {{$.home}}
     `kubectl kick doctor` checks the installation.
-    For completion in the shell, see `kubectl kick completion --help`.
+    For shell completion, see `kubectl kick completion --help`.
   platforms:
 {{- range .archives}}
   - selector: {matchLabels: {os: {{.os}}, arch: {{.arch}}}}

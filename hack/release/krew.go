@@ -98,7 +98,7 @@ func checkKrew(r *release, b binary) error {
 	_, file, _ := strings.Cut(listed.URI, "/download/"+r.version+"/")
 	sum, err := sumOf(r.path(file))
 	if err != nil {
-		return fmt.Errorf("%s is no file of this release: %w", listed.URI, err)
+		return fmt.Errorf("%s is not a file of this release: %w", listed.URI, err)
 	}
 	if sum != listed.SHA256 {
 		return fmt.Errorf("%s has the checksum %s, not %s", file, sum, listed.SHA256)

@@ -23,12 +23,12 @@ import (
 
 func main() {
 	r := release{began: time.Now()}
-	flag.StringVar(&r.version, "version", "", "version to stamp, such as v1.2.0")
+	flag.StringVar(&r.version, "version", "", "version of the release, such as v1.2.0")
 	flag.StringVar(&r.platforms, "platforms", "", "platforms to build for, such as linux/amd64,darwin/arm64; all by default")
 	flag.StringVar(&r.helm, "helm", "helm", "the helm command")
 	flag.StringVar(&r.cyclonedx, "cyclonedx", "cyclonedx-gomod", "the cyclonedx-gomod command")
 	flag.StringVar(&r.chart, "chart", "charts/kick", "folder of the chart")
-	flag.StringVar(&r.commands, "commands", "cmd", "folder whose folders are the commands")
+	flag.StringVar(&r.commands, "commands", "cmd", "folder with one subfolder for each command")
 	flag.StringVar(&r.out, "out", "dist", "output folder, which is emptied first")
 	flag.BoolVar(&r.trial, "trial", false, "build only the binaries, the images and the chart, which suffice to install KICK")
 	flag.StringVar(&r.named.repository, "repository", "", "OWNER/NAME on GitHub, from which the links and the name of the image follow")
@@ -102,14 +102,14 @@ func (r *release) run(ctx context.Context) error {
 			return about(step.name, err)
 		}
 	}
-	r.progress("%s holds release %s, whose chart runs %s", r.out, r.version, r.image)
+	r.progress("%s contains release %s, whose chart runs %s", r.out, r.version, r.image)
 	return nil
 }
 
 // plan names the files of the release.
 func (r *release) plan() error {
 	if !validVersion.MatchString(r.version) {
-		return fmt.Errorf("-version=%q is no version: it has to begin with a letter or a digit, have at most 63 characters, and "+
+		return fmt.Errorf("-version=%q is not a valid version: it must begin with a letter or a digit, have at most 63 characters, and "+
 			"consist of letters, digits, dots, hyphens and underscores", r.version)
 	}
 	commands, err := commandsIn(r.commands)
@@ -142,11 +142,11 @@ func (r *release) clear() error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("look into -out: %w", err)
+		return fmt.Errorf("read -out: %w", err)
 	}
 	for _, entry := range entries {
 		if entry.IsDir() {
-			return fmt.Errorf("-out=%s holds the folder %s, which no release does: empty it yourself", r.out, entry.Name())
+			return fmt.Errorf("-out=%s contains the folder %s, which is not part of a release: empty it yourself", r.out, entry.Name())
 		}
 	}
 	return os.RemoveAll(r.out)
@@ -165,7 +165,7 @@ func (r *release) checkTag(ctx context.Context) error {
 	}
 	tag, _ := command(ctx, nil, "git", "tag", "--list", r.version) // Sources outside git have no tags.
 	if strings.TrimSpace(tag) != "" {
-		return fmt.Errorf("%s does not fit the git tag: write version: %s and appVersion: %s there, and tag that commit",
+		return fmt.Errorf("%s does not match the git tag: write version: %s and appVersion: %s there, and tag that commit",
 			path, chartVersion(r.version), r.version)
 	}
 	r.progress("%s is a snapshot: install it from %s, since %s is at %s", r.version, r.path(r.chartArchive), r.chart, chart.AppVersion)

@@ -34,7 +34,7 @@ var (
 func (a *addresses) complete() error {
 	if a.repository != "" {
 		if !validRepository.MatchString(a.repository) {
-			return fmt.Errorf("REPOSITORY=%q is no repository on GitHub: write OWNER/NAME", a.repository)
+			return fmt.Errorf("REPOSITORY=%q is not a GitHub repository: write OWNER/NAME", a.repository)
 		}
 		a.repository = strings.ToLower(a.repository)
 		a.image = cmp.Or(a.image, "ghcr.io/"+a.repository)
@@ -43,11 +43,11 @@ func (a *addresses) complete() error {
 		return nil
 	}
 	if !validAddress.MatchString(a.image) {
-		return fmt.Errorf("%q cannot name an image: write IMAGE=REGISTRY/PATH, in lower case and without a tag", a.image)
+		return fmt.Errorf("%q is not a valid image name: write IMAGE=REGISTRY/PATH, in lower case and without a tag", a.image)
 	}
 	a.charts = cmp.Or(strings.TrimPrefix(a.charts, "oci://"), a.image+"/charts")
 	if !validAddress.MatchString(a.charts + "/" + releaseName) {
-		return fmt.Errorf("%q cannot hold a chart: write CHARTS=REGISTRY/PATH, in lower case and without a tag", a.charts)
+		return fmt.Errorf("%q is not a valid chart repository: write CHARTS=REGISTRY/PATH, in lower case and without a tag", a.charts)
 	}
 	return nil
 }

@@ -86,7 +86,7 @@ func (r *release) push(ctx context.Context, uploads ...upload) error {
 	for _, u := range uploads {
 		err := u.send(options)
 		if answered(err, http.StatusUnauthorized, http.StatusForbidden) {
-			return fmt.Errorf("may not push %s: run `docker login %s` as a user who may, or set DOCKER_CONFIG: %w",
+			return fmt.Errorf("no permission to push %s: run `docker login %s` as a user with push permission, or set DOCKER_CONFIG: %w",
 				u.tag, u.tag.RegistryStr(), err)
 		}
 		if err != nil {
@@ -110,7 +110,7 @@ func (r *release) checkUnchanged(files ...string) error {
 			return err
 		}
 		if !strings.Contains(string(list), sum+"  "+file+"\n") {
-			return fmt.Errorf("%s does not fit %s", r.path(file), r.checksum)
+			return fmt.Errorf("%s does not match %s", r.path(file), r.checksum)
 		}
 	}
 	return nil
@@ -120,7 +120,7 @@ func (r *release) checkUnchanged(files ...string) error {
 func tagIn(address, version string) (name.Tag, error) {
 	tag, err := name.NewTag(address+":"+version, name.StrictValidation)
 	if err != nil {
-		return tag, fmt.Errorf("%s is no full address: write REGISTRY/PATH, such as registry.example.com/team/kick: %w", address, err)
+		return tag, fmt.Errorf("%s is not a full address: write REGISTRY/PATH, such as registry.example.com/team/kick: %w", address, err)
 	}
 	if dockerhub.Nested(tag.Repository) {
 		user, _, _ := strings.Cut(tag.RepositoryStr(), "/")
@@ -158,7 +158,7 @@ func (r *release) imageUpload(folder string) (u upload, err error) {
 		return u, err
 	}
 	if len(tags.Manifests) != 1 {
-		return u, fmt.Errorf("%s holds %d tags, want one", r.indexArchive(), len(tags.Manifests))
+		return u, fmt.Errorf("%s has %d tags, want one", r.indexArchive(), len(tags.Manifests))
 	}
 	u.digest = tags.Manifests[0].Digest
 	u.manifest, err = top.ImageIndex(u.digest)
@@ -221,7 +221,7 @@ func (u upload) checkFree(options []remote.Option) error {
 	case err != nil:
 		return fmt.Errorf("look for %s: %w", u.tag, err)
 	case present.Digest != u.digest:
-		return fmt.Errorf("%s is already published with other content (%s): release another VERSION, or delete that one",
+		return fmt.Errorf("%s is already published with other content (%s): release another VERSION, or delete the published one",
 			u.tag, present.Digest)
 	}
 	return nil

@@ -38,7 +38,7 @@ PRERELEASE = $(if $(findstring -,$(VERSION)),--prerelease)
 attach: ## Attach the files of dist/ to the GitHub release of the tag (REPOSITORY=OWNER/NAME)
 	$(if $(call named,REPOSITORY),,$(error Name the repository on GitHub: REPOSITORY=OWNER/NAME))
 	@$(call need,gh,the package gh from Debian or conda-forge)
-	@test -s '$(DIST)/kick-image_$(VERSION).oci.tar' || { echo "$(DIST) holds no release $(VERSION): run make release first" >&2; exit 1; }
+	@test -s '$(DIST)/kick-image_$(VERSION).oci.tar' || { echo "$(DIST) contains no release $(VERSION): run make release first" >&2; exit 1; }
 	if gh release view $(ON_GITHUB) >/dev/null 2>&1; then \
 	  gh release upload $(ON_GITHUB) --clobber '$(DIST)'/*; \
 	  gh release edit $(ON_GITHUB) --draft=false $(PRERELEASE); \

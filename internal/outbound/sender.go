@@ -51,7 +51,7 @@ func New(userAgent string) *Sender {
 func (s *Sender) Send(ctx context.Context, to notify.Endpoint, message notify.Message) notify.Outcome {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, to.URL.String(), bytes.NewReader(message.Body))
 	if err != nil {
-		return notify.Outcome{Failure: "the request cannot be made from the URL and the headers"}
+		return notify.Outcome{Failure: "the URL and the headers in the Secret do not form a valid HTTP request"}
 	}
 	for _, header := range to.Headers {
 		request.Header.Add(header.Name, header.Value)
@@ -82,18 +82,18 @@ func failure(err error) string {
 	)
 	switch {
 	case errors.As(err, &verify), errors.As(err, &unknown), errors.As(err, &mismatch):
-		return "the certificate of the receiver is not trusted"
+		return "the receiver's TLS certificate is not trusted"
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return "the receiver does not speak TLS"
+		return "the URL starts with https://, but the receiver does not use TLS"
 	case errors.As(err, &lookup):
-		return "the host of the receiver cannot be looked up"
+		return "the DNS lookup of the receiver's host failed"
 	case errors.Is(err, context.Canceled):
-		return "the attempt was broken off"
+		return "the attempt to send was canceled"
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return "the receiver does not answer in time"
+		return "the request to the receiver timed out"
 	case errors.As(err, &dial) && dial.Op == "dial":
-		return "the receiver cannot be connected to"
+		return "KICK cannot connect to the receiver"
 	default:
-		return "the connection to the receiver broke"
+		return "the connection to the receiver was lost"
 	}
 }

@@ -23,5 +23,5 @@ func Reexec() error {
 	if err == nil {
 		err = syscall.Exec(program, os.Args, os.Environ())
 	}
-	return fmt.Errorf("begin anew after the lead was lost: %w", err)
+	return fmt.Errorf("restart the manager after it lost the leader election: %w", err)
 }

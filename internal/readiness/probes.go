@@ -56,7 +56,7 @@ func (p *Probes) handler() http.Handler {
 func (p *Probes) serveReady(w http.ResponseWriter, r *http.Request) {
 	checks := p.ready.Load()
 	if checks == nil {
-		http.Error(w, "waiting for the API server; the log says why", http.StatusServiceUnavailable)
+		http.Error(w, "waiting for the API server; see the manager's log for the reason", http.StatusServiceUnavailable)
 		return
 	}
 	checks.ServeHTTP(w, r)

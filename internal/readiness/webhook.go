@@ -31,7 +31,7 @@ type Serving struct {
 func (s Serving) Check(r *http.Request) error {
 	served, err := s.served(r.Context())
 	if err != nil {
-		return fmt.Errorf("the webhook does not answer: %w", err)
+		return fmt.Errorf("the webhook does not respond: %w", err)
 	}
 	if now := s.Clock.Now(); now.Before(served.NotBefore) || now.After(served.NotAfter) {
 		return fmt.Errorf("the webhook serves a certificate that is valid from %s to %s only", served.NotBefore, served.NotAfter)
@@ -41,7 +41,7 @@ func (s Serving) Check(r *http.Request) error {
 		return nil //nolint:nilerr // the last good pair still serves
 	}
 	if !bytes.Equal(pair.Certificate[0], served.Raw) {
-		return errors.New("the webhook does not serve the certificate on disk yet")
+		return errors.New("the webhook has not yet loaded the current certificate from disk")
 	}
 	return nil
 }
@@ -79,11 +79,11 @@ func (t *Trust) Check(r *http.Request) error {
 	}
 	registered := &admissionv1.ValidatingWebhookConfiguration{}
 	if err := t.Live.Get(r.Context(), types.NamespacedName{Name: t.Configuration}, registered); err != nil {
-		return fmt.Errorf("read the registration of the webhooks: %w", err)
+		return fmt.Errorf("read the ValidatingWebhookConfiguration: %w", err)
 	}
 	for i := range registered.Webhooks {
 		if err := t.handshake(r.Context(), &registered.Webhooks[i]); err != nil {
-			return fmt.Errorf("the registration of webhook %s does not trust the certificate: %w", registered.Webhooks[i].Name, err)
+			return fmt.Errorf("the caBundle of webhook %s does not trust the webhook's certificate: %w", registered.Webhooks[i].Name, err)
 		}
 	}
 	t.seen.Store(true)
@@ -94,7 +94,7 @@ func (t *Trust) Check(r *http.Request) error {
 func (t *Trust) handshake(ctx context.Context, hook *admissionv1.ValidatingWebhook) error {
 	authorities := x509.NewCertPool()
 	if !authorities.AppendCertsFromPEM(hook.ClientConfig.CABundle) {
-		return errors.New("it holds no CA yet")
+		return errors.New("it contains no CA certificate yet")
 	}
 	dialer := tls.Dialer{Config: &tls.Config{RootCAs: authorities, MinVersion: tls.VersionTLS12}}
 	if service := hook.ClientConfig.Service; service != nil {

@@ -34,11 +34,11 @@ func NewAdmission(registry prometheus.Registerer) *Admission {
 	return &Admission{
 		answers: registered.NewCounterVec(prometheus.CounterOpts{
 			Name: "kick_admission_total",
-			Help: "Writes that the webhooks were asked about, by webhook and verdict.",
+			Help: "Admission requests that KICK's webhooks have handled, by webhook and result (the label verdict).",
 		}, []string{"webhook", "verdict"}),
 		seconds: registered.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "kick_admission_seconds",
-			Help:    "Time that a webhook took to answer.",
+			Help:    "Response time of KICK's admission webhooks.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2, 5},
 		}, []string{"webhook"}),
 	}

@@ -51,17 +51,20 @@ func RegisterCensus(registry prometheus.Registerer, take func() (Census, error))
 	s := &scraped{}
 	requests := s.gauge("kick_requests", "KickRequests by phase; the same on every replica.", "phase")
 	blocked := s.gauge("kick_gate_blocked",
-		"KickRequests that wait, by the reason that holds them back; the same on every replica.", "reason")
+		"KickRequests whose restart is waiting, by the reason that blocks it; the same on every replica.", "reason")
 	stalled := s.gauge("kick_requests_stalled",
-		"KickRequests that have not ended and do not go on until a person acts; the same on every replica.")
+		"Open KickRequests that cannot continue until you fix the cause (condition Stalled); the same on every replica.")
 	oldest := s.gauge("kick_oldest_waiting_seconds",
-		"Age of the oldest KickRequest that has not ended, 0 for none; the same on every replica.")
-	policies := s.gauge("kick_policies", "KickPolicies by the status of their condition Ready; the same on every replica.", "ready")
-	records := s.gauge("kick_ledger_records", "Secrets and ConfigMaps on record, as the leader knows them; 0 on the other replicas.")
+		"Age of the oldest open KickRequest, or 0 if there is none; the same on every replica.")
+	policies := s.gauge("kick_policies", "KickPolicies by the status of their Ready condition; the same on every replica.", "ready")
+	records := s.gauge("kick_ledger_records", "Secrets and ConfigMaps that KICK tracks in its ledger; reported by the leader, and 0 on "+
+		"the other replicas.")
 	checks := s.gauge("kick_background_checks",
-		"Checks of sources and workloads after a start or for a new policy, by state: done, waiting; 0 on a standby replica.", "state")
+		"Checks of Secrets, ConfigMaps and workloads after KICK starts or a policy is created, by state (done or waiting); 0 on a "+
+			"standby replica.", "state")
 	namespaceRequests := s.gauge("kick_namespace_requests",
-		"Open and failed KickRequests by namespace and phase, absent for none; the same on every replica.", workloadNamespace, "phase")
+		"Open and failed KickRequests by namespace and phase, absent if there are none; the same on every replica.",
+		workloadNamespace, "phase")
 	namespaceStalled := s.gauge("kick_namespace_requests_stalled",
 		"Like kick_requests_stalled, for each namespace with an open or failed KickRequest.", workloadNamespace)
 	namespaceCrashing := s.gauge("kick_namespace_restarts_crashing",

@@ -58,7 +58,7 @@ func (e *Events) emit(regarding, related runtime.Object, warning bool, reason st
 	e.Recorder.Eventf(regarding, related, severity, reason, action, "%s", words.Cut(strings.Join(parts, ": "), maxNote))
 }
 
-// Kicked says that the stamp was written, and why.
+// Kicked says that KICK has started a restart, and why.
 func (e *Events) Kicked(workload runtime.Object, request *v1alpha1.KickRequest) {
 	status := &request.Status
 	record := &v1alpha1.RestartRecord{Sources: status.Causes, SourcesOmitted: status.CausesOmitted}
@@ -96,7 +96,7 @@ func (e *Events) Transitioned(workload runtime.Object, request *v1alpha1.KickReq
 
 // Delayed says why the restart of a workload waits long, and until when.
 func (e *Events) Delayed(workload runtime.Object, request *v1alpha1.KickRequest) {
-	status, end := &request.Status, "with no fixed end"
+	status, end := &request.Status, "with no known end"
 	if gate := status.Gate; gate != nil && gate.RequeueAt+gate.EndsAt != "" {
 		end = "until " + cmp.Or(gate.RequeueAt, gate.EndsAt)
 		if gate.Reason == v1alpha1.ReasonMinInterval { // A grown interval ends early once the sources stop changing.
@@ -107,7 +107,7 @@ func (e *Events) Delayed(workload runtime.Object, request *v1alpha1.KickRequest)
 	target := strings.ToLower(string(request.Spec.TargetRef.Kind)) + "/" + request.Spec.TargetRef.Name
 	advice := fmt.Sprintf("; see kubectl kick explain -n %s %s", request.Namespace, target)
 	e.emit(workload, request, stalled, EventKickDelayed,
-		fmt.Sprintf("the restart because of %s waits %s", sourceList(status.Causes, status.CausesOmitted), end),
+		fmt.Sprintf("the restart for %s is delayed %s", sourceList(status.Causes, status.CausesOmitted), end),
 		ready.Reason, ready.Message+advice)
 }
 
@@ -122,7 +122,7 @@ func (e *Events) NotificationMoved(notification runtime.Object, reason, message 
 	e.emit(notification, nil, stalled, eventNotification, reason, message)
 }
 
-// PolicyMoved says that a policy is in force, or why it is not.
+// PolicyMoved says that a policy is in effect, or why it is not.
 func (e *Events) PolicyMoved(policy runtime.Object, reason, message string, stalled bool) {
 	e.emit(policy, nil, stalled, eventPolicy, reason, message)
 }
@@ -130,14 +130,22 @@ func (e *Events) PolicyMoved(policy runtime.Object, reason, message string, stal
 // SourceFlapping says that the minimum interval has grown, and who writes the sources that keep changing.
 func (e *Events) SourceFlapping(workload runtime.Object, request *v1alpha1.KickRequest, writers string) {
 	e.emit(workload, request, true, EventSourceFlapping,
-		"sources change more often than the minimum interval, so KICK waits longer between restarts; they are written by "+writers)
+		"the workload's Secrets or ConfigMaps change more often than restart.minInterval, so KICK waits longer between restarts; they "+
+			"are written by "+writers)
 }
 
-// sourceList names sources by kind and name.
+// sourceList names the causes of a restart, as in "a request by dev and a change to Secret/db".
 func sourceList(causes []v1alpha1.SourceChange, omitted int32) string {
-	var names []string
+	var parts, names []string
 	for _, cause := range causes {
-		names = append(names, fmt.Sprintf("%s %s", cause.Kind, cause.Name))
+		if cause.Kind == v1alpha1.Manual {
+			parts = append(parts, "a request by "+cause.Name)
+		} else {
+			names = append(names, fmt.Sprintf("%s/%s", cause.Kind, cause.Name))
+		}
 	}
-	return words.First(maxSourcesInMessage, names, int(omitted))
+	if len(names) > 0 {
+		parts = append(parts, "a change to "+words.First(maxSourcesInMessage, names, int(omitted)))
+	}
+	return strings.Join(parts, " and ")
 }

@@ -20,7 +20,7 @@ func Causes(record *v1alpha1.RestartRecord) []v1alpha1.SourceChange {
 	return slices.Concat([]v1alpha1.SourceChange{person}, record.Sources)
 }
 
-// Why says in one line what led to a restart and what held it back. The person's reason comes last, because an event may cut it.
+// Why says in one line what led to a restart and what it waited for. The person's reason comes last, because an event may cut it.
 func Why(record *v1alpha1.RestartRecord) string {
 	parts := []string{sourceList(Causes(record), record.SourcesOmitted)}
 	if waited := record.Waited; waited != nil {
@@ -32,7 +32,7 @@ func Why(record *v1alpha1.RestartRecord) string {
 		parts = append(parts, "this replaces the restart that spec.restartAt had scheduled for "+record.ReplacedRestartAt)
 	}
 	if len(record.AlsoAsked) > 0 {
-		parts = append(parts, "also asked for by "+strings.Join(alsoAskedBy(record), ", "))
+		parts = append(parts, "also requested by "+strings.Join(alsoAskedBy(record), ", "))
 	}
 	if manual := record.Manual; manual != nil {
 		if manual.Override {
@@ -49,11 +49,12 @@ func Why(record *v1alpha1.RestartRecord) string {
 func passages(record *v1alpha1.RestartRecord) (parts []string) {
 	if expiry := record.Expiry; expiry != nil {
 		running := expiry.Certificate
-		parts = append(parts, fmt.Sprintf("passed the windows of %s by schedule.expiry (the certificate of %s %s ends at %s)",
+		parts = append(parts, fmt.Sprintf("bypassed the windows of %s, as schedule.expiry allows (the Pods' certificate from %s/%s "+
+			"expires at %s)",
 			strings.Join(expiry.Policies, ", "), running.Kind, running.Name, running.EndsAt.UTC().Format(time.RFC3339)))
 	}
 	for _, word := range record.Proceeded {
-		part := fmt.Sprintf("%s said proceed for the canary %s", word.RequestedBy, word.Canary)
+		part := fmt.Sprintf("%s allowed restarts to proceed without waiting for the canary %s", word.RequestedBy, word.Canary)
 		if word.Override {
 			part += " with override"
 		}

@@ -37,7 +37,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		observations: registered.NewCounterVec(prometheus.CounterOpts{
 			Name: "kick_observations_total",
-			Help: "Sources read and compared with the ledger, by result.",
+			Help: "Secrets and ConfigMaps that KICK has read and compared with its ledger to detect a change, by result.",
 		}, []string{"result"}),
 		SourceReads: registered.NewCounter(prometheus.CounterOpts{
 			Name: "kick_source_reads_total",
@@ -49,28 +49,30 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		}),
 		LedgerErrors: registered.NewCounter(prometheus.CounterOpts{
 			Name: "kick_ledger_write_errors_total",
-			Help: "Writes of KickLedger objects that failed, other than by losing a race; they are tried again.",
+			Help: "Writes of KickLedger objects that failed, not counting conflicts with another write; KICK retries them.",
 		}),
 		restarts: registered.NewCounterVec(prometheus.CounterOpts{
 			Name: "kick_restarts_total",
-			Help: "Restarts by workload kind and outcome; every restart counts as stamped and again with its end.",
+			Help: "Restarts by workload kind and outcome; each restart is counted when it starts (outcome stamped), and again with its " +
+				"result.",
 		}, []string{"kind", "outcome"}),
 		notifications: registered.NewCounterVec(prometheus.CounterOpts{
 			Name: "kick_notifications_total",
-			Help: "Messages of KickNotifications by format and outcome: delivered, failed (and sent again), dropped (given up).",
+			Help: "Messages of KickNotifications by format and outcome: delivered, failed (will be retried) or dropped (will not be " +
+				"retried).",
 		}, []string{"format", "outcome"}),
 		NotificationsPending: registered.NewGauge(prometheus.GaugeOpts{
 			Name: "kick_notifications_pending",
-			Help: "Messages of KickNotifications that are not delivered yet, as the leader knows them.",
+			Help: "Messages of KickNotifications that are not delivered yet; reported by the leader.",
 		}),
 		changeToStamp: registered.NewHistogram(prometheus.HistogramOpts{
 			Name:    "kick_change_to_stamp_seconds",
-			Help:    "Time from the latest change a restart is about to its stamp, with all that held it back.",
+			Help:    "Time from the latest change that caused a restart to the start of that restart, including all waits.",
 			Buckets: []float64{.01, .05, .1, .5, 1, 5, 10, 30, 60, 300, 900, 3600, 6 * 3600, 24 * 3600, 7 * 24 * 3600},
 		}),
 		stampToComplete: registered.NewHistogram(prometheus.HistogramOpts{
 			Name:    "kick_stamp_to_complete_seconds",
-			Help:    "Time from the stamp to the end of the rollout that it began.",
+			Help:    "Time from the start of a restart to the end of its rollout.",
 			Buckets: []float64{1, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600, 6 * 3600},
 		}),
 	}

@@ -12,7 +12,7 @@ import (
 func RegisterBuild(registry prometheus.Registerer, version string) {
 	promauto.With(registry).NewGauge(prometheus.GaugeOpts{
 		Name:        "kick_build_info",
-		Help:        "Always 1; the labels are the version of KICK and that of the Go it was built with.",
+		Help:        "Always 1; the labels give KICK's version and the Go version that it was built with.",
 		ConstLabels: prometheus.Labels{"version": version, "go_version": runtime.Version()},
 	}).Set(1)
 }
@@ -21,7 +21,7 @@ func RegisterBuild(registry prometheus.Registerer, version string) {
 func RegisterLeader(registry prometheus.Registerer, elected <-chan struct{}) {
 	promauto.With(registry).NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "kick_leader",
-		Help: "1 on the replica that restarts workloads, 0 on the others.",
+		Help: "1 on the leader, which is the replica that restarts workloads; 0 on the other replicas.",
 	}, func() float64 {
 		select {
 		case <-elected:
@@ -36,7 +36,7 @@ func RegisterLeader(registry prometheus.Registerer, elected <-chan struct{}) {
 func RegisterCertificate(registry prometheus.Registerer, expiry func() (time.Time, error)) {
 	s := &scraped{}
 	expires := s.gauge("kick_webhook_certificate_expiry_timestamp_seconds",
-		"When the certificate of the webhooks expires, in seconds since 1970; absent while there is none.")
+		"Unix time at which the TLS certificate of the webhooks expires; absent while there is no certificate.")
 	s.CollectorFunc = func(metrics chan<- prometheus.Metric) {
 		if at, err := expiry(); err == nil { // Readiness reports the error.
 			metrics <- expires(float64(at.Unix()))

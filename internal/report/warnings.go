@@ -18,7 +18,7 @@ const (
 	EventImmutableRecreated   = "ImmutableSourceRecreated"
 )
 
-// CertificateEndsFirst says that the certificate of the Pods may end before its renewal reaches them.
+// CertificateEndsFirst says that the certificate of the Pods may expire before its renewal reaches them.
 func (e *Events) CertificateEndsFirst(workload runtime.Object, request *v1alpha1.KickRequest) {
 	e.emit(workload, request, true, EventCertificateEndsFirst, request.Status.Ready().Message)
 }
@@ -26,7 +26,8 @@ func (e *Events) CertificateEndsFirst(workload runtime.Object, request *v1alpha1
 // BudgetsUnseen says that a restart could not ask its PodDisruptionBudgets.
 func (e *Events) BudgetsUnseen(workload runtime.Object, request *v1alpha1.KickRequest) {
 	e.emit(workload, request, true, EventBudgetsUnseen,
-		"restarting without regard to PodDisruptionBudgets: KICK may not list and watch poddisruptionbudgets.policy")
+		"restarting without checking PodDisruptionBudgets, because KICK has no permission to list and watch poddisruptionbudgets.policy; "+
+			"add that permission to KICK's role")
 }
 
 // ImmutableRecreated says that Pods may run on a kubelet's copy of a source that no longer exists.

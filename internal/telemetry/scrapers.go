@@ -40,18 +40,18 @@ type scrapers struct {
 func OnlyScrapers(config *rest.Config, connections *http.Client) (metricsserver.Filter, error) {
 	tokens, err := authentication.NewForConfigAndClient(config, connections)
 	if err != nil {
-		return nil, fmt.Errorf("set up the reviews of tokens: %w", err)
+		return nil, fmt.Errorf("set up the TokenReview client: %w", err)
 	}
 	rights, err := authorization.NewForConfigAndClient(config, connections)
 	if err != nil {
-		return nil, fmt.Errorf("set up the reviews of rights: %w", err)
+		return nil, fmt.Errorf("set up the SubjectAccessReview client: %w", err)
 	}
 	s := scrapers{tokens.TokenReviews(), rights.SubjectAccessReviews(), cache.NewLRUExpireCache(mostVerdicts)}
 	return func(log logr.Logger, next http.Handler) (http.Handler, error) {
 		return http.HandlerFunc(func(answer http.ResponseWriter, request *http.Request) {
 			status, err := s.judge(request)
 			if err != nil {
-				log.Error(err, "find out whether a client may read the metrics")
+				log.Error(err, "check whether a client has permission to read the metrics")
 			}
 			if status != http.StatusOK {
 				http.Error(answer, http.StatusText(status), status)
@@ -104,7 +104,7 @@ func (s scrapers) review(ctx context.Context, token string, wanted *authorizatio
 		right.Spec.Extra[name] = authorizationv1.ExtraValue(values)
 	}
 	if right, err = s.rights.Create(ctx, right, metav1.CreateOptions{}); err != nil {
-		return 0, fmt.Errorf("review the rights of %s: %w", user.Username, err)
+		return 0, fmt.Errorf("check the permissions of %s: %w", user.Username, err)
 	}
 	if !right.Status.Allowed {
 		return http.StatusForbidden, nil

@@ -41,21 +41,22 @@ func ParseCollector(text string) (*url.URL, error) {
 	}
 	endpoint, err := url.Parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w; it has to look like http://collector.observability:4317", err)
+		return nil, fmt.Errorf("%w; write a URL such as http://collector.observability:4317", err)
 	}
 	switch {
 	case endpoint.Scheme != "http" && endpoint.Scheme != "https":
-		return nil, errors.New("it has to begin with http:// or, for TLS, https://")
+		return nil, errors.New("the URL must start with http:// or, for TLS, https://")
 	case endpoint.Hostname() == "":
-		return nil, errors.New("it names no host")
+		return nil, errors.New("the URL has no host; write a URL such as http://collector.observability:4317")
 	case endpoint.User != nil:
-		return nil, errors.New("it holds a user: credentials go into OTEL_EXPORTER_OTLP_HEADERS")
+		return nil, errors.New("the URL contains a user name; put credentials into the environment variable OTEL_EXPORTER_OTLP_HEADERS")
 	case endpoint.Path != "" && endpoint.Path != "/", endpoint.RawQuery != "", endpoint.Fragment != "":
-		return nil, errors.New("it has something after the host: OTLP over gRPC has no paths")
+		return nil, errors.New("the URL has a path, query or fragment, which OTLP over gRPC does not use; write only the scheme, host " +
+			"and port")
 	}
 	port := cmp.Or(endpoint.Port(), defaultPorts[endpoint.Scheme])
 	if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
-		return nil, fmt.Errorf("%s is not a port", port)
+		return nil, fmt.Errorf("%s is not a port; write a number from 1 to 65535", port)
 	}
 	return &url.URL{Scheme: endpoint.Scheme, Host: net.JoinHostPort(endpoint.Hostname(), port)}, nil
 }

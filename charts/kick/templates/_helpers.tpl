@@ -225,7 +225,7 @@ As in Docker, the first part of a repository is a registry if it has a dot or a 
 {{- .Values.image.repository -}}
 {{- else if not (regexMatch "^[A-Za-z0-9.-]+(:[0-9]+)?(/[a-z0-9._-]+)*$" $registry) -}}
 {{- $value := ternary "global.imageRegistry" "image.registry" (empty .Values.image.registry) -}}
-{{- fail (printf "%s: %q is no registry: write a host with an optional port and path, such as mirror.example.com/ghcr." $value $registry) -}}
+{{- fail (printf "%s: %q is not a valid registry: write a host with an optional port and path, such as mirror.example.com/ghcr." $value $registry) -}}
 {{- else -}}
 {{- $path := trimPrefix (print $registry "/") .Values.image.repository -}}
 {{- $registry }}/{{ regexReplaceAll "^(localhost|[^/]*[.:][^/]*)/" $path "" -}}
@@ -266,7 +266,7 @@ the whole limit, which the runtime would reach at the moment the kernel kills th
 {{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 -}}
 {{- $unit := regexFind "[A-Za-z]*$" $limit -}}
 {{- if not (hasKey $units $unit) -}}
-{{- fail (printf "resources.limits.memory: %q must be in bytes or have one of the units k, M, G, Ki, Mi, Gi" $limit) -}}
+{{- fail (printf "resources.limits.memory: %q must be in bytes or have one of the units k, M, G, Ki, Mi, Gi: write a value such as 512Mi." $limit) -}}
 {{- end -}}
 {{- mulf (trimSuffix $unit $limit | float64) (get $units $unit) 0.9 | int64 -}}
 {{- end -}}
@@ -305,33 +305,33 @@ Refuses conflicting values before anything is installed.
 {{- end -}}
 {{- if and (include "kick.selfSigns" .) .Values.certManager.issuerRef -}}
 {{- if eq (include "kick.certManagerUse" .) "Never" -}}
-{{- fail "certManager.issuerRef needs cert-manager, and certManager.use is Never: leave one of them out." -}}
+{{- fail "certManager.issuerRef needs cert-manager, but certManager.use is Never: remove one of the two values." -}}
 {{- end -}}
 {{- fail "certManager.issuerRef needs cert-manager, but this cluster does not serve cert-manager.io/v1: install cert-manager or leave the issuer out (to render offline, set certManager.use: Always)." -}}
 {{- end -}}
 {{- if and (include "kick.selfSigns" .) .Values.watchNamespaces (eq (include "kick.certManagerUse" .) "Auto") -}}
-{{- fail "watchNamespaces grants no cluster-wide right, but without cert-manager KICK needs one to update its webhook registrations: grant it with certManager.use: Never, install cert-manager, or set webhook.existingSecret." -}}
+{{- fail "watchNamespaces grants no cluster-wide permission, but without cert-manager KICK needs permission to update its webhook configurations: grant it with certManager.use: Never, install cert-manager, or set webhook.existingSecret." -}}
 {{- end -}}
 {{- if and .Values.webhook.existingSecret (not .Values.webhook.caBundle) -}}
-{{- fail "webhook.existingSecret needs webhook.caBundle, the CA that issued its certificate, because otherwise the API server trusts no answer of the webhooks." -}}
+{{- fail "webhook.existingSecret needs webhook.caBundle, the CA that issued its certificate, because otherwise the API server does not trust the webhooks: add --set-file webhook.caBundle=ca.crt." -}}
 {{- end -}}
 {{- if and .Values.webhook.caBundle (not .Values.webhook.existingSecret) -}}
 {{- fail "webhook.caBundle is the CA of webhook.existingSecret, which is empty: set both or neither." -}}
 {{- end -}}
 {{- if and .Values.watchNamespaces (eq (include "kick.metricsAccess" .) "Authorized") -}}
-{{- fail "metrics.access: Authorized asks the API server about each caller, which takes rights in the whole cluster that watchNamespaces does without: say Anyone (with networkPolicy.metricsFrom) or None." -}}
+{{- fail "metrics.access: Authorized needs cluster-wide permissions to check each caller, which KICK does not get with watchNamespaces: set Anyone (with networkPolicy.metricsFrom) or None." -}}
 {{- end -}}
 {{- if and .Values.metrics.readers (ne (include "kick.metricsAccess" .) "Authorized") -}}
-{{- fail (printf "metrics.readers is about metrics.access: Authorized, and access is %s: leave it out." (include "kick.metricsAccess" .)) -}}
+{{- fail (printf "metrics.readers applies only with metrics.access: Authorized, but access is %s: remove it, or change metrics.access." (include "kick.metricsAccess" .)) -}}
 {{- end -}}
 {{- if and .Values.metrics.serviceMonitor.authorization (ne (include "kick.metricsAccess" .) "Authorized") -}}
-{{- fail (printf "metrics.serviceMonitor.authorization is about metrics.access: Authorized, and access is %s: leave it out." (include "kick.metricsAccess" .)) -}}
+{{- fail (printf "metrics.serviceMonitor.authorization applies only with metrics.access: Authorized, but access is %s: remove it, or change metrics.access." (include "kick.metricsAccess" .)) -}}
 {{- end -}}
 {{- if and .Values.metrics.serviceMonitor.enabled (eq (include "kick.metricsAccess" .) "None") -}}
-{{- fail "metrics.serviceMonitor.enabled needs metrics to be served, and metrics.access is None." -}}
+{{- fail "metrics.serviceMonitor.enabled needs the metrics endpoint, but metrics.access is None: set metrics.access to Authorized or Anyone." -}}
 {{- end -}}
 {{- if and .Values.metrics.prometheusRule.enabled (eq (include "kick.metricsAccess" .) "None") -}}
-{{- fail "metrics.prometheusRule.enabled needs metrics to be served, and metrics.access is None: the alert KickNoLeader would fire for ever." -}}
+{{- fail "metrics.prometheusRule.enabled needs the metrics endpoint, but metrics.access is None, so the alert KickNoLeader would always fire: set metrics.access to Authorized or Anyone." -}}
 {{- end -}}
 {{- $ports := list (list "health.port" .Values.health.port) -}}
 {{- if ne (include "kick.metricsAccess" .) "None" -}}
@@ -344,7 +344,7 @@ Refuses conflicting values before anything is installed.
 {{- range $ports -}}
 {{- $port := last . | int | toString -}}
 {{- if hasKey $taken $port -}}
-{{- fail (printf "%s and %s are both %s: the manager could not listen for both." (get $taken $port) (first .) $port) -}}
+{{- fail (printf "%s and %s are both %s: choose a different port for each." (get $taken $port) (first .) $port) -}}
 {{- end -}}
 {{- if and $.Values.hostNetwork (has $port (list "10248" "10250")) -}}
 {{- fail (printf "%s: %s is a port of the kubelet, and hostNetwork is true: choose a port that is free on the nodes." (first .) $port) -}}
@@ -352,6 +352,6 @@ Refuses conflicting values before anything is installed.
 {{- $_ := set $taken $port (first .) -}}
 {{- end -}}
 {{- if has (include "kick.namespace" .) .Values.watchNamespaces -}}
-{{- fail (printf "watchNamespaces names %q, which is KICK's own namespace: nothing in it is ever managed." (include "kick.namespace" .)) -}}
+{{- fail (printf "watchNamespaces names %q, which is KICK's own namespace: KICK never manages it, so remove it from the list." (include "kick.namespace" .)) -}}
 {{- end -}}
 {{- end -}}

@@ -94,7 +94,7 @@ Refuses values with which no Pod would start.
 {{- define "kick.validatePod" -}}
 {{- $context := mergeOverwrite (include "kick.podSecurityContext" . | fromYaml) (include "kick.securityContext" . | fromYaml) -}}
 {{- if and $context.runAsNonRoot (eq (toString $context.runAsUser) "0") -}}
-{{- fail "runAsUser: 0 in podSecurityContext or securityContext contradicts runAsNonRoot: true: choose another id, since KICK runs under any." -}}
+{{- fail "runAsUser: 0 in podSecurityContext or securityContext contradicts runAsNonRoot: true: choose a non-zero user ID; KICK works with any ID." -}}
 {{- end -}}
 {{- if and (eq (toString .Values.dnsPolicy) "None") (not (.Values.dnsConfig).nameservers) -}}
 {{- fail "dnsPolicy: None needs dnsConfig.nameservers: list a name server, or leave dnsPolicy out." -}}

@@ -27,9 +27,9 @@ func (n *Names) Misread(w Annotated, others ...*Names) []string {
 		case renamed[name] == nil && !Instructs(name):
 		case slices.ContainsFunc(others, func(other *Names) bool { return other.complaints()[name] != nil }):
 		case renamed[name] != nil:
-			complaint = "Reloader runs with another name for this annotation, and does not read it; write " + *renamed[name]
+			complaint = "Reloader is configured with another name for this annotation, and ignores this name; write " + *renamed[name]
 		default:
-			complaint = deps.Quoted(all[name]) + " has no equivalent"
+			complaint = deps.Quoted(all[name]) + " has no effect, because KICK does not support this annotation"
 		}
 		if complaint != "" {
 			complaints = append(complaints, name+": "+complaint)
@@ -41,7 +41,7 @@ func (n *Names) Misread(w Annotated, others ...*Names) []string {
 // complaints maps each annotation of Reloader to a check of its value. A check returns the empty string for a good value.
 func (n *Names) complaints() map[string]func(value string) string {
 	none := func(string) string { return "" }
-	elsewhere := func(string) string { return "it counts on Secrets and ConfigMaps alone" }
+	elsewhere := func(string) string { return "has no effect on a workload; put it on the Secret or ConfigMap" }
 	return map[string]func(string) string{
 		n.Auto: boolean, n.SecretAuto: boolean, n.ConfigMapAuto: boolean, n.ClassAuto: boolean,
 		n.SecretReload: expressions, n.ConfigMapReload: expressions, n.ClassReload: expressions,
@@ -55,7 +55,7 @@ func boolean(value string) string {
 	if _, err := strconv.ParseBool(value); err == nil || value == "" {
 		return ""
 	}
-	return deps.Quoted(value) + ` is neither true nor false, and Reloader takes it for false; write "true" if it is to be restarted`
+	return deps.Quoted(value) + ` is neither true nor false, so Reloader treats it as false; write "true" to enable restarts`
 }
 
 // OnlyTrue checks the value of an annotation that is compared with "true". It returns the empty string for a good value.
@@ -63,7 +63,7 @@ func OnlyTrue(value string) string {
 	if value == "true" || value == "false" || value == "" {
 		return ""
 	}
-	return deps.Quoted(value) + ` does not count, only "true" does`
+	return deps.Quoted(value) + ` has no effect; write exactly "true"`
 }
 
 func expressions(value string) string {
@@ -75,12 +75,13 @@ func expressions(value string) string {
 func (n *Names) Unhonoured(w Annotated, csi bool, others ...*Names) []string {
 	said := n.Misread(w, others...)
 	if period, pauses := w.Own[n.PausePeriod]; pauses {
-		said = append(said, fmt.Sprintf("%s: not honoured; set restart.quietPeriod and restart.maxQuiet of a policy to %s",
+		said = append(said, fmt.Sprintf("%s: KICK ignores this annotation; set restart.quietPeriod and restart.maxQuiet of a policy to "+
+			"%s instead",
 			n.PausePeriod, deps.Quoted(period)))
 	}
 	for _, name := range []string{n.ClassAuto, n.ClassReload} {
 		if !csi && (has(w.Own, name) || has(w.Pod, name)) && n.Triggers(w, false)[v1alpha1.SecretProviderClass].Asked() {
-			said = append(said, name+": not honoured; set discovery.secretsStoreCSI: Follow in the policy")
+			said = append(said, name+": KICK ignores this annotation until you set discovery.secretsStoreCSI: Follow in the policy")
 		}
 	}
 	return said
@@ -97,7 +98,8 @@ func UnhonouredOfWave(w Annotated) (said []string) {
 			skipped[i] = deps.Quoted(skipped[i])
 		}
 		if len(skipped) > 0 && w.Own[WaveUpdate] == "true" {
-			said = append(said, fmt.Sprintf("%s: %s is not honoured; KICK follows up to %d names of the workload's own namespace",
+			said = append(said, fmt.Sprintf("%s: KICK ignores %s, because it follows at most %d names, and only in the workload's own "+
+				"namespace",
 				name, words.Some(skipped), deps.MostNamed))
 		}
 	}

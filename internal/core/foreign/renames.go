@@ -35,7 +35,7 @@ func Renamed(renames map[string]v1alpha1.AnnotationName, path *field.Path) (name
 	for _, old := range slices.Sorted(maps.Keys(renames)) {
 		switch name := string(renames[old]); {
 		case fields[old] == nil && fields[name] != nil:
-			detail := "is not a Reloader annotation; write the usual name first, as in " + name + ": NEW-NAME"
+			detail := "is not a Reloader annotation; write Reloader's default name as the key, as in " + name + ": NEW-NAME"
 			faults = append(faults, field.Invalid(path, old, detail))
 		case fields[old] == nil:
 			closest := slices.MinFunc(slices.Sorted(maps.Keys(fields)), func(a, b string) int {
@@ -43,7 +43,8 @@ func Renamed(renames map[string]v1alpha1.AnnotationName, path *field.Path) (name
 			})
 			faults = append(faults, field.Invalid(path, old, "is not a Reloader annotation; did you mean "+closest+"?"))
 		case len(validation.IsQualifiedName(strings.ToLower(name))) > 0:
-			faults = append(faults, field.Invalid(path.Key(old), name, "is not an annotation name; write one such as example.com/auto"))
+			faults = append(faults, field.Invalid(path.Key(old), name, "is not a valid annotation name; write a name such as "+
+				"example.com/auto"))
 		default:
 			*fields[old] = name
 		}

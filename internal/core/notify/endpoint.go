@@ -55,14 +55,14 @@ func Parse(data map[string][]byte) (Endpoint, error) {
 func parseURL(text string) (*url.URL, error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
-		return nil, fmt.Errorf("its key %s is missing or empty; it has to hold the URL to send to", v1alpha1.NotificationURLKey)
+		return nil, fmt.Errorf("its key %s is missing or empty; set it to the URL that receives the messages", v1alpha1.NotificationURLKey)
 	}
 	target, err := url.Parse(text)
 	if err != nil || target.Hostname() == "" || (target.Scheme != "https" && target.Scheme != "http") {
-		return nil, fmt.Errorf("its key %s holds no URL of the form https://host/path", v1alpha1.NotificationURLKey)
+		return nil, fmt.Errorf("its key %s is not a URL of the form https://host/path", v1alpha1.NotificationURLKey)
 	}
 	if target.User != nil {
-		return nil, fmt.Errorf("its key %s holds a URL with a user name; put credentials into the key %s instead",
+		return nil, fmt.Errorf("its key %s contains a URL with a user name; put credentials into the key %s instead",
 			v1alpha1.NotificationURLKey, v1alpha1.NotificationHeadersKey)
 	}
 	return target, nil
@@ -80,7 +80,7 @@ func parseHeaders(text string) ([]Header, error) {
 		name, value, found := strings.Cut(line, ":")
 		value = strings.TrimSpace(value)
 		if !found || !headerName.MatchString(name) || strings.ContainsFunc(value, isControl) {
-			return nil, fmt.Errorf("line %d of its key %s is no header of the form Name: value", number, v1alpha1.NotificationHeadersKey)
+			return nil, fmt.Errorf("line %d of its key %s is not a header of the form Name: value", number, v1alpha1.NotificationHeadersKey)
 		}
 		if slices.Contains(ownHeaders, strings.ToLower(name)) {
 			return nil, fmt.Errorf("line %d of its key %s sets a header that KICK sets itself; remove it",
@@ -100,7 +100,7 @@ type Hosts []host
 type host struct{ scheme, name, port string }
 
 // errHost shows the accepted forms.
-var errHost = errors.New("want a host such as hooks.example.com, *.example.com or https://hooks.example.com:8443")
+var errHost = errors.New("write a host such as hooks.example.com, *.example.com or https://hooks.example.com:8443")
 
 // ParseHosts parses permitted destinations. A bare host means https on port 443. A leading * matches one or more labels, and
 // the port * matches any port.
@@ -117,7 +117,7 @@ func ParseHosts(texts []string) (Hosts, error) {
 			port = strings.TrimPrefix(port, ":")
 		}
 		if !hostPart.MatchString(name) || !portPart.MatchString(port) || (scheme != "https" && scheme != "http") {
-			return nil, fmt.Errorf("%q is no host: %w", text, errHost)
+			return nil, fmt.Errorf("%q is not a valid host: %w", text, errHost)
 		}
 		hosts = append(hosts, host{scheme: scheme, name: strings.ToLower(name), port: port})
 	}

@@ -32,7 +32,7 @@ type cloudEvent struct {
 
 // eventTypes gives each event its type as a CloudEvent, and its words in a sentence.
 var eventTypes = map[v1alpha1.NotificationEvent]struct{ cloudEvent, words string }{
-	v1alpha1.NotifyWaitingTooLong: {"dev.kick.request.waiting", "waits to be restarted"},
+	v1alpha1.NotifyWaitingTooLong: {"dev.kick.request.waiting", "is still waiting for its restart"},
 	v1alpha1.NotifySucceeded:      {"dev.kick.request.succeeded", "was restarted"},
 	v1alpha1.NotifyFailed:         {"dev.kick.request.failed", "failed to restart"},
 	typeTest:                      {cloudEvent: "dev.kick.notification.test"},
@@ -91,12 +91,12 @@ func sentence(event Event) string {
 	if event.Type == typeTest {
 		return event.Message
 	}
-	text := fmt.Sprintf("%s %s in %s %s", event.Workload.Kind, event.Workload.Name, event.Namespace, eventTypes[event.Type].words)
+	text := fmt.Sprintf("%s %s in namespace %s %s", event.Workload.Kind, event.Workload.Name, event.Namespace, eventTypes[event.Type].words)
 	if event.Type != v1alpha1.NotifySucceeded {
 		text += fmt.Sprintf(" (%s): %s", event.Reason, event.Message)
 	}
 	if causes := causeNames(event); causes != "" {
-		text += "\nBecause of " + causes
+		text += "\nTriggered by " + causes
 	}
 	return escape.Replace(text)
 }
@@ -105,7 +105,7 @@ func causeNames(event Event) string {
 	var names []string
 	for _, cause := range event.Causes {
 		if cause.Kind == v1alpha1.Manual {
-			names = append(names, "a request by "+cause.Name)
+			names = append(names, "a manual restart by "+cause.Name)
 			continue
 		}
 		names = append(names, fmt.Sprintf("%s %s", cause.Kind, cause.Name))

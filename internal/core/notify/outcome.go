@@ -43,18 +43,18 @@ func OutcomeOfStatus(status int, pause time.Duration) Outcome {
 	if answer == Taken {
 		return Outcome{Answer: Taken}
 	}
-	outcome := Outcome{Answer: answer, Failure: fmt.Sprintf("the receiver answers with status %d", status)}
+	outcome := Outcome{Answer: answer, Failure: fmt.Sprintf("the receiver responded with HTTP status %d", status)}
 	if status >= 300 && status < 400 {
-		outcome.Failure = fmt.Sprintf("the receiver answers with a redirect, status %d, and redirects are not followed", status)
+		outcome.Failure = fmt.Sprintf("the receiver responded with a redirect (HTTP status %d), which KICK does not follow", status)
 	}
 	if pause <= 0 || answer == Gone {
 		return outcome
 	}
 	// A receiver that names a time for the retry has not rejected the message, whatever the status.
 	outcome.Answer, outcome.Pause = Unavailable, pause
-	outcome.Failure += fmt.Sprintf(" and asks for a pause of %s", duration.HumanDuration(pause))
+	outcome.Failure += fmt.Sprintf(" and asked KICK to retry after %s", duration.HumanDuration(pause))
 	if pause > maxRequestedPause {
-		outcome.Failure += fmt.Sprintf(", of which KICK keeps %s", duration.HumanDuration(maxRequestedPause))
+		outcome.Failure += fmt.Sprintf(", but KICK waits at most %s", duration.HumanDuration(maxRequestedPause))
 	}
 	return outcome
 }

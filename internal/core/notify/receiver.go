@@ -29,7 +29,7 @@ func Paused(pause *v1alpha1.NotificationPause) Receiver {
 	if pause.Until == nil {
 		return Receiver{}.After(OutcomeOfStatus(statusGone, 0), time.Time{})
 	}
-	return Receiver{Failure: "the receiver has asked for a pause", Until: pause.Until.Time}
+	return Receiver{Failure: "the receiver has asked KICK to retry later", Until: pause.Until.Time}
 }
 
 // Free is when the next message may go out, unless the receiver is gone.

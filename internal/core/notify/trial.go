@@ -23,7 +23,7 @@ func Trial(of *v1alpha1.KickNotification, now time.Time) Event {
 		Time:         metav1.NewMicroTime(now),
 		Namespace:    of.Namespace,
 		Notification: of.Name,
-		Message:      fmt.Sprintf("This is a test of KickNotification %s in %s. Nothing was restarted.", of.Name, of.Namespace),
+		Message:      fmt.Sprintf("This is a test of KickNotification %s in namespace %s. Nothing was restarted.", of.Name, of.Namespace),
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/kick-dev/kick/internal/core/words"
 )
 
 const (
@@ -25,7 +27,8 @@ func Brief(faults field.ErrorList) field.ErrorList {
 		}
 	}
 	if more := len(faults) - len(brief); more > 0 {
-		brief = append(brief, field.Invalid(field.NewPath("spec"), field.OmitValueType{}, fmt.Sprintf("has %d more faults", more)))
+		brief = append(brief, field.Invalid(field.NewPath("spec"), field.OmitValueType{},
+			"has "+words.Count(more, "more error", "more errors")))
 	}
 	return brief
 }

@@ -188,7 +188,8 @@ func (p Policy) SelectsWorkload(workload Workload) bool {
 // Narrowing says why the policy selects nothing although its workloadSelector matches. Covered is true if it covers some workload.
 func (p Policy) Narrowing(covered bool) string {
 	if covered {
-		return "spec.discovery.honor: selects nothing, because the annotations of these tools switch on none of the matching workloads"
+		return "spec.discovery.honor: selects nothing, because none of the matching workloads has an annotation that enables restarts " +
+			"for the listed tools"
 	}
 	return fmt.Sprintf("spec.discovery.kinds: selects nothing, because no matching workload has one of the kinds %s", p.kinds)
 }

@@ -37,7 +37,8 @@ func (p *Policy) parseSharing(restart *v1alpha1.Restart) (faults field.ErrorList
 	}
 	if len(restart.SharedSources) == 0 {
 		return field.ErrorList{field.Forbidden(canaryNamespacesPath,
-			"applies only to copied sources; list them in spec.restart.sharedSources, such as [configmap/ca-bundle]")}
+			"applies only to Secrets and ConfigMaps that are copied to several namespaces; list them in spec.restart.sharedSources, such "+
+				"as [configmap/ca-bundle]")}
 	}
 	var invalid field.ErrorList
 	if p.canaryNamespaces, invalid = parseSelector(restart.CanaryNamespaces, canaryNamespacesPath); len(invalid) > 0 {
@@ -48,7 +49,7 @@ func (p *Policy) parseSharing(restart *v1alpha1.Restart) (faults field.ErrorList
 
 // refuseSharing keeps the fields about copies out of a KickPolicy. A tenant could use them to test guesses of another namespace's Secret.
 func refuseSharing(restart *v1alpha1.Restart) (faults field.ErrorList) {
-	const remedy = "spans namespaces, so a KickPolicy cannot have it; move it to a ClusterKickPolicy"
+	const remedy = "applies across namespaces, so it is not allowed in a KickPolicy; move it to a ClusterKickPolicy"
 	if len(restart.SharedSources) > 0 {
 		faults = append(faults, field.Forbidden(sharedSourcesPath, remedy))
 	}

@@ -97,7 +97,7 @@ func (s Scope) Wants(kind v1alpha1.SourceKind) bool {
 func (p Policy) WhyUnfollowed(kind v1alpha1.SourceKind) string {
 	switch {
 	case !p.Wants(kind):
-		return "spec.discovery.sourceKinds leaves out this kind of source"
+		return "spec.discovery.sourceKinds does not list " + string(kind)
 	case kind == v1alpha1.Secret && p.WithoutSecrets:
 		return SecretsNotFollowed
 	default:

@@ -22,9 +22,9 @@ var cronFields = []struct {
 	name, values string
 }{
 	{cron.Minute, "minute", "0 to 59, a list such as 0,30, or a step such as */15"},
-	{cron.Hour, "hour", "0 to 23, or rising ranges such as 9-17 or 22-23,0-4"},
-	{cron.Dom, "day of the month", "1 to 31, or rising ranges such as 1-7 or 28-31,1-2"},
-	{cron.Month, "month", "1 to 12, Jan to Dec, or rising ranges such as Nov-Dec,Jan-Feb"},
+	{cron.Hour, "hour", "0 to 23, or ascending ranges such as 9-17 or 22-23,0-4"},
+	{cron.Dom, "day of the month", "1 to 31, or ascending ranges such as 1-7 or 28-31,1-2"},
+	{cron.Month, "month", "1 to 12, Jan to Dec, or ascending ranges such as Nov-Dec,Jan-Feb"},
 	{cron.Dow, "day of the week", "0 to 7 (both are Sunday), Mon to Sun, or a range such as Mon-Fri"},
 }
 

@@ -119,14 +119,14 @@ func (s Schedule) Over(at time.Time) []string {
 		if !over(w) {
 			continue
 		}
-		name, remedy := "freeze", "remove it"
+		name, remedy := "freeze", "you can remove it"
 		if w.kind == v1alpha1.WindowAllow {
 			name = "Allow window"
 			if !allows { // Removing the last Allow window would permit restarts at any time.
-				remedy = "restarts wait until you add another"
+				remedy = "restarts wait until you add another Allow window"
 			}
 		}
-		notes = append(notes, fmt.Sprintf("spec.schedule.windows[%d]: the %s %s is over; %s", w.index, name, w.Dates(), remedy))
+		notes = append(notes, fmt.Sprintf("spec.schedule.windows[%d]: the %s %s has ended; %s", w.index, name, w.Dates(), remedy))
 	}
 	return notes
 }

@@ -38,7 +38,7 @@ func Parse(windows []v1alpha1.Window, path *field.Path) (Schedule, field.ErrorLi
 			faults = append(faults, found...)
 		case parsed.neverFires():
 			faults = append(faults, field.Invalid(path.Index(i).Child("cron"), window.Cron,
-				"no date ever matches; look at the day of the month"))
+				"no date ever matches; check that the day of the month exists in that month"))
 		default:
 			schedule.windows = append(schedule.windows, parsed)
 		}

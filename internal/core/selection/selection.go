@@ -36,7 +36,7 @@ var NoNamespace = Finding{
 
 // NoDiscovery says what a cluster policy without discovery does. AddDiscovery says how to make it manage workloads.
 const (
-	NoDiscovery  = "spec.discovery: absent, so this policy restarts nothing, and only restricts the workloads that other policies manage"
+	NoDiscovery  = "spec.discovery: not set, so this policy restarts nothing, and only restricts the workloads that other policies manage"
 	AddDiscovery = "to manage all workloads of its namespaces, add discovery: {workloadSelector: {}}"
 )
 
@@ -45,15 +45,15 @@ func (f Finding) Matches() bool {
 	return f.Reason == v1alpha1.ReasonMatched || f.Reason == v1alpha1.ReasonPodLabelsOnly
 }
 
-// Discreet returns the finding without the names and labels of objects, for readers who may have no right to those.
+// Discreet returns the finding without the names and labels of objects, for readers who may have no permission to read those.
 func (f Finding) Discreet() Finding {
 	path, _, _ := strings.Cut(f.Message, ": ")
-	const ask = "; kubectl kick preview -f says more"
+	const ask = "; for details, run kubectl kick preview -f with the policy's file"
 	switch f.Reason {
 	case v1alpha1.ReasonNothingSelected:
 		f.Message = path + ": selects nothing" + ask
 	case v1alpha1.ReasonPodLabelsOnly:
-		f.Message = path + ": misses workloads whose Pods it matches, because only a workload's own metadata.labels count" + ask
+		f.Message = path + ": misses workloads whose Pod labels it matches, because KICK checks only a workload's own metadata.labels" + ask
 	}
 	return f
 }
@@ -84,17 +84,18 @@ func OfWorkloads(written *metav1.LabelSelector, candidates []Candidate) Finding 
 		if len(missed) == len(candidates) {
 			reason, result = v1alpha1.ReasonNothingSelected, "selects no workload"
 		}
-		return Finding{reason, fmt.Sprintf("%s%s %s: it matches the Pods of %s, but only a workload's own metadata.labels count; %s",
+		return Finding{reason, fmt.Sprintf("%s%s %s: it matches the Pod labels of %s, but KICK checks only a workload's own "+
+			"metadata.labels; %s",
 			path, shown(selector), result, Few(names(byPods)), existing(selector, byPods))}
 	case len(missed) == len(candidates):
 		return Finding{v1alpha1.ReasonNothingSelected, path + shown(selector) + " selects no workload; " + existing(selector, missed)}
 	default:
-		return Finding{v1alpha1.ReasonMatched, path + "selects workloads"}
+		return Finding{v1alpha1.ReasonMatched, path + "selects at least one workload"}
 	}
 }
 
 // OfSources reports whether a dependency selector misses all sources that the selected workloads consume. The finding names only the
-// keys of their labels: a value may be a checksum, and readers of a policy may have no right to Secrets.
+// keys of their labels: a value may be a checksum, and readers of a policy may have no permission to read Secrets.
 func OfSources(written *metav1.LabelSelector, sources []labels.Set) (Finding, bool) {
 	selector, err := metav1.LabelSelectorAsSelector(written)
 	if written == nil || err != nil || len(sources) == 0 {
@@ -108,7 +109,7 @@ func OfSources(written *metav1.LabelSelector, sources []labels.Set) (Finding, bo
 		keys = slices.AppendSeq(keys, maps.Keys(source))
 	}
 	return Finding{v1alpha1.ReasonNothingSelected, fmt.Sprintf(
-		"spec.discovery.dependencySelector: %s selects none of the Secrets and ConfigMaps that the workloads consume; their label keys: %s",
+		"spec.discovery.dependencySelector: %s selects none of the Secrets and ConfigMaps that the workloads use; their label keys: %s",
 		shown(selector), closest(selector, keys))}, true
 }
 
