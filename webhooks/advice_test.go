@@ -63,11 +63,11 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 		return surroundings{policies: []policy.Policy{parse(t, p)}, workloads: workloads}
 	}
 	const (
-		argo     = "spec.gitOps.provider: None, but Deployment web carries the marks of ArgoCD, for which no restart will wait; ArgoCD or Auto would"
-		flux     = "spec.gitOps.provider: None, but Deployment web carries the marks of Flux, for which no restart will wait; Flux or Auto would"
-		never    = "spec.schedule.windows: never open within the next 366 days, so no change leads to a restart"
+		argo     = "spec.gitOps.provider: is None, but the labels or annotations of Deployment web show that ArgoCD deploys it; to make restarts wait for ArgoCD, set ArgoCD or Auto"
+		flux     = "spec.gitOps.provider: is None, but the labels or annotations of Deployment web show that Flux deploys it; to make restarts wait for Flux, set Flux or Auto"
+		never    = "spec.schedule.windows: the schedule is never open within the next 366 days, so every restart is blocked; check the Allow and Deny windows"
 		wildcard = "spec.discovery.workloadSelector: {} selects every Deployment, StatefulSet and DaemonSet of the namespace"
-		shared   = "spec.discovery.workloadSelector: KickPolicy other selects Deployment web, too; a restart then needs both policies to permit it"
+		shared   = "spec.discovery.workloadSelector: KickPolicy other also selects Deployment web, so a restart waits until both policies allow it"
 	)
 	for name, tc := range map[string]struct {
 		policy *v1alpha1.KickPolicy
@@ -75,13 +75,13 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 		want   []string
 	}{
 		"a plain policy":                    {web(nil), workloads(app("web"), app("db")), nil},
-		"in KICK's own namespace":           {web(nil), surroundings{reserved: true, listed: true}, []string{"metadata.namespace: this is KICK's own namespace, where no policy manages anything"}},
+		"in KICK's own namespace":           {web(nil), surroundings{reserved: true, listed: true}, []string{"metadata.namespace: this is KICK's own namespace, where policies have no effect; create the policy in the namespace of your workloads"}},
 		"the selector {}":                   {policyOf(metav1.LabelSelector{}), surroundings{}, []string{wildcard}},
 		"a selector that misses":            {web(nil), workloads(app("db")), []string{"spec.discovery.workloadSelector: app=web selects no workload; labels that exist there: app=db"}},
 		"workloads that could not be read":  {web(nil), surroundings{}, nil},
 		"a freeze to come":                  {windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, From: "2026-12-20", Until: "2027-01-04"}), surroundings{}, nil},
-		"a freeze that is over":             {windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, Until: "2026-01-04"}), surroundings{}, []string{"spec.schedule.windows[0]: the freeze until the end of 2026-01-04 (UTC) is over; remove it"}},
-		"a date that a tool has rewritten":  {windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, Until: "2027-01-04T00:00:00Z"}), surroundings{}, []string{`spec.schedule.windows[0].until: ends as 2027-01-04 begins in UTC; to include that day write "2027-01-04", with the quotes`}},
+		"a freeze that is over":             {windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, Until: "2026-01-04"}), surroundings{}, []string{"spec.schedule.windows[0]: the freeze until the end of 2026-01-04 (UTC) has ended; you can remove it"}},
+		"a date that a tool has rewritten":  {windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, Until: "2027-01-04T00:00:00Z"}), surroundings{}, []string{`spec.schedule.windows[0].until: the window ends at the start of 2027-01-04 (00:00 UTC); to include that day, write "2027-01-04" with the quotes`}},
 		"an overlap":                        {web(nil), beside(web(nil), app("web")), []string{shared}},
 		"an overlap with {}":                {web(nil), beside(policyOf(metav1.LabelSelector{}), app("web"), app("db")), []string{shared}},
 		"a dry run beside it":               {web(func(s *v1alpha1.KickPolicySpec) { s.DryRun = true }), beside(web(nil), app("web")), nil},
@@ -92,16 +92,16 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 		"windows forbidden all the time":    {windows(open("0 2 * * *", "2h", ""), window(v1alpha1.WindowDeny, "0 1 * * *", "4h", "")), surroundings{}, []string{never}},
 		"an opening in a year":              {windows(open("0 0 5 8 *", "1h", "")), surroundings{}, nil},
 		"an opening in four years":          {windows(open("0 0 29 2 *", "1h", "")), surroundings{}, []string{never}},
-		"a window longer than its period":   {windows(open("0 2 * * *", "25h", "")), surroundings{}, []string{"spec.schedule.windows[0]: begins again before its 25h are over, so it is always active"}},
-		"a window as long as its period":    {windows(open("0 2 * * *", "24h", "")), surroundings{}, []string{"spec.schedule.windows[0]: begins again before its 24h are over, so it is always active"}},
+		"a window longer than its period":   {windows(open("0 2 * * *", "25h", "")), surroundings{}, []string{"spec.schedule.windows[0]: the window starts again before its duration of 25h is over, so it is always active; shorten the duration"}},
+		"a window as long as its period":    {windows(open("0 2 * * *", "24h", "")), surroundings{}, []string{"spec.schedule.windows[0]: the window starts again before its duration of 24h is over, so it is always active; shorten the duration"}},
 		"a window shorter than its period":  {windows(open("0 2 * * *", "23h59m", "")), surroundings{}, nil},
 		"a day in a zone with a day of 25h": {windows(open("0 12 * * *", "24h", "Europe/Berlin")), surroundings{}, nil},
 		"a window of days on workdays":      {windows(open("0 2 * * 1-5", "25h", "")), surroundings{}, nil},
-		"a window over the weekend":         {windows(open("0 2 * * 1-5", "73h", "")), surroundings{}, []string{"spec.schedule.windows[0]: begins again before its 73h are over, so it is always active"}},
-		"a window each minute":              {windows(open("* * * * *", "1m", "")), surroundings{}, []string{"spec.schedule.windows[0]: begins again before its 1m are over, so it is always active"}},
+		"a window over the weekend":         {windows(open("0 2 * * 1-5", "73h", "")), surroundings{}, []string{"spec.schedule.windows[0]: the window starts again before its duration of 73h is over, so it is always active; shorten the duration"}},
+		"a window each minute":              {windows(open("* * * * *", "1m", "")), surroundings{}, []string{"spec.schedule.windows[0]: the window starts again before its duration of 1m is over, so it is always active; shorten the duration"}},
 		"a window each minute of some days": {windows(open("* * 1-20 * *", "1m", "")), surroundings{}, nil},
-		"a Deny that never ends":            {windows(open("0 2 * * *", "1h", ""), window(v1alpha1.WindowDeny, "0 * * * *", "2h", "")), surroundings{}, []string{never, "spec.schedule.windows[1]: begins again before its 2h are over, so it is always active"}},
-		"a quiet period beyond its bound":   {restart(2*time.Minute, time.Minute), surroundings{}, []string{"spec.restart.maxQuiet: 1m0s is less than the quietPeriod of 2m0s, so no change waits for the whole quiet period"}},
+		"a Deny that never ends":            {windows(open("0 2 * * *", "1h", ""), window(v1alpha1.WindowDeny, "0 * * * *", "2h", "")), surroundings{}, []string{never, "spec.schedule.windows[1]: the window starts again before its duration of 2h is over, so it is always active; shorten the duration"}},
+		"a quiet period beyond its bound":   {restart(2*time.Minute, time.Minute), surroundings{}, []string{"spec.restart.maxQuiet: 1m0s is less than the quietPeriod of 2m0s, so KICK never waits for the whole quiet period; raise maxQuiet or lower quietPeriod"}},
 		"a quiet period up to its bound":    {restart(time.Minute, time.Minute), surroundings{}, nil},
 		"Argo CD's annotation":              {web(nil), workloads(marked("web", "", "argocd.argoproj.io/tracking-id")), []string{argo}},
 		"Argo CD's own label":               {web(nil), workloads(marked("web", "argocd.argoproj.io/instance", "")), []string{argo}},
@@ -113,7 +113,7 @@ func TestWarningsForValidButQuestionablePolicies(t *testing.T) {
 		"marks, and another provider":       {provider(v1alpha1.ProviderArgoCD), workloads(marked("web", "helm.toolkit.fluxcd.io/name", "")), nil},
 		"everything at once, in its own order": {
 			policyOf(metav1.LabelSelector{}), beside(policyOf(matching("app", "web")), marked("a", "helm.toolkit.fluxcd.io/name", ""), marked("web", "helm.toolkit.fluxcd.io/name", "")),
-			[]string{wildcard, shared, "spec.gitOps.provider: None, but Deployment a (and 1 more) carries the marks of Flux, for which no restart will wait; Flux or Auto would"},
+			[]string{wildcard, shared, "spec.gitOps.provider: is None, but the labels or annotations of Deployment a (and 1 more) show that Flux deploys it; to make restarts wait for Flux, set Flux or Auto"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -48,12 +48,12 @@ func TestBothWritersLearnWhatAFreezeRestrains(t *testing.T) {
 		freeze, parsed := freezeUntil("2999", plain)
 		told := strings.Join(SpecAdvice(freeze.Terms(), parsed, noon), "\n") + strings.Join(overridesOfWeb(parse(t, own), parsed), "\n")
 		for text, want := range map[string]bool{
-			"reaches only workloads that another policy selects":                  true,
-			"guard: Enforce, disruptionBudgets: Respect apply at all times":       !plain,
-			"spec.guard: Warn has no effect where ClusterKickPolicy ice":          !plain,
-			"disruptionBudgets: Ignore has no effect where ClusterKickPolicy ice": !plain,
-			"helm: Ignore has no effect where ClusterKickPolicy ice":              !plain,
-			"adoption: Trust has no effect":                                       false,
+			"applies only to workloads that another policy selects":                           true,
+			"guard: Enforce, disruptionBudgets: Respect at all times":                         !plain,
+			"spec.guard: Warn has no effect on workloads that ClusterKickPolicy ice":          !plain,
+			"disruptionBudgets: Ignore has no effect on workloads that ClusterKickPolicy ice": !plain,
+			"helm: Ignore has no effect on workloads that ClusterKickPolicy ice":              !plain,
+			"adoption: Trust has no effect":                                                   false,
 		} {
 			if strings.Contains(told, text) != want {
 				t.Errorf("scheduleOnly %v: want %q to be told: %v\n%s", plain, text, want, told)

@@ -51,19 +51,19 @@ func TestAManualRestartNeedsOwnNameCurrentTimeAndPermission(t *testing.T) {
 		"in nobody's name":                {func(w *manualInput) { asked(w).RequestedBy = "" }, []wanted{{by, `write "alice"`}}},
 		"five minutes ago":                {func(w *manualInput) { asked(w).RequestedAt = micro(noon.Add(-5 * time.Minute)) }, nil},
 		"in five minutes":                 {func(w *manualInput) { asked(w).RequestedAt = micro(noon.Add(5 * time.Minute)) }, nil},
-		"more than five minutes ago":      {func(w *manualInput) { asked(w).RequestedAt = micro(noon.Add(-5*time.Minute - 1)) }, []wanted{{at, "within 5 minutes of now, which is 2026-08-06T12:00:00.000000Z"}}},
+		"more than five minutes ago":      {func(w *manualInput) { asked(w).RequestedAt = micro(noon.Add(-5*time.Minute - 1)) }, []wanted{{at, "within 5 minutes of the current time, which is 2026-08-06T12:00:00.000000Z"}}},
 		"in more than five minutes":       {func(w *manualInput) { asked(w).RequestedAt = micro(noon.Add(5*time.Minute + 1)) }, []wanted{{at, "within 5 minutes"}}},
 		"in the year 2100":                {func(w *manualInput) { asked(w).RequestedAt = micro(noon.AddDate(74, 0, 0)) }, []wanted{{at, "within 5 minutes"}}},
 		"never":                           {func(w *manualInput) { asked(w).RequestedAt = metav1.MicroTime{} }, []wanted{{at, "within 5 minutes"}}},
 		"now in another zone":             {func(w *manualInput) { asked(w).RequestedAt = micro(noon.In(time.FixedZone("x", 7200))) }, nil},
-		"before the last wish":            {func(w *manualInput) { w.old = &v1alpha1.ManualRestart{RequestedAt: micro(noon.Add(time.Microsecond))} }, []wanted{{at, "before the restart asked for at 2026-08-06T12:00:00.000001Z"}}},
+		"before the last wish":            {func(w *manualInput) { w.old = &v1alpha1.ManualRestart{RequestedAt: micro(noon.Add(time.Microsecond))} }, []wanted{{at, "earlier than the previous manual restart, which was requested at 2026-08-06T12:00:00.000001Z"}}},
 		"after the last wish":             {func(w *manualInput) { w.old = &v1alpha1.ManualRestart{RequestedAt: micro(noon.Add(-time.Hour))} }, nil},
 		"at the instant of the last wish": {func(w *manualInput) { w.old = &v1alpha1.ManualRestart{RequestedAt: micro(noon)} }, nil},
 		"an override with the right":      {func(w *manualInput) { asked(w).Override, w.mayOverride = true, true }, nil},
-		"an override without the right":   {func(w *manualInput) { asked(w).Override = true }, []wanted{{override, "no right to override kickrequests.kick.dev"}}},
+		"an override without the right":   {func(w *manualInput) { asked(w).Override = true }, []wanted{{override, "no permission to override kickrequests.kick.dev"}}},
 		"everything wrong at once": {func(w *manualInput) {
 			w.asked = v1alpha1.ManualRestart{RequestedBy: "bob", Override: true}
-		}, []wanted{{by, "alice"}, {at, "5 minutes"}, {override, "no right"}}},
+		}, []wanted{{by, "alice"}, {at, "5 minutes"}, {override, "no permission"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := manualInput{asked: v1alpha1.ManualRestart{RequestedAt: micro(noon), RequestedBy: "alice"}, writer: "alice", now: noon}
@@ -83,7 +83,7 @@ func TestARequestBearsTheNameOfItsTarget(t *testing.T) {
 		"the name":            {"deployment-web", target, nil},
 		"another":             {"web", target, []wanted{{"metadata.name", `"deployment-web"`}}},
 		"that of another one": {"statefulset-web", target, []wanted{{"metadata.name", `"deployment-web"`}}},
-		"a long one cut":      {"deployment-" + long[:242], v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: long}, []wanted{{"metadata.name", "the request of this target is called"}}},
+		"a long one cut":      {"deployment-" + long[:242], v1alpha1.TargetRef{Kind: v1alpha1.Deployment, Name: long}, []wanted{{"metadata.name", "because the name of a KickRequest is derived"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			matchFaults(t, validateName(&v1alpha1.KickRequest{
@@ -100,7 +100,7 @@ func TestATargetIsTheWorkloadThatBearsItsName(t *testing.T) {
 	}{
 		"the workload":         {"u-1", nil},
 		"another of its name":  {"u-2", []wanted{{"spec.targetRef.uid", `write "u-2"`}}},
-		"no workload any more": {"", []wanted{{"spec.targetRef.name", "no Deployment of this name"}}},
+		"no workload any more": {"", []wanted{{"spec.targetRef.name", "no Deployment with this name"}}},
 	} {
 		t.Run(name, func(t *testing.T) { matchFaults(t, validateTargetUID(target, tc.found), tc.want) })
 	}

@@ -52,8 +52,8 @@ func objection(of verdict) string {
 		return named(of.policy) + " decides when this workload restarts, but a new " + string(of.place) +
 			" annotation would restart it. To use Rancher's Redeploy, set guard: Redirect in the policy. Or run:"
 	case of.rule == ruleDeclared:
-		return named(of.policy) + " decides when this workload restarts, but this manifest would restart it with a new restartedAt " +
-			"annotation. Remove that annotation from the manifest. For a restart, run:"
+		return named(of.policy) + " decides when this workload restarts, and guard: Redirect cannot handle a restartedAt annotation in a " +
+			"manifest. Remove that annotation. For a restart, run:"
 	case of.deploy:
 		return named(of.policy) + " decides when this workload restarts, but this deploy sets a new " + v1alpha1.RestartedAtAnnotation +
 			". Remove that annotation from the manifest or chart. To allow such deploys, set guard: Warn in the policy; guard: Redirect " +

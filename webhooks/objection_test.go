@@ -8,10 +8,10 @@ import (
 func TestAnObjectionIsOneSentenceAndTheCommand(t *testing.T) {
 	nightly := enforcing("nightly")
 	for want, decision := range map[string]verdict{
-		"KickPolicy nightly decides when this restarts. Run:\n  ":                                 {effect: deny, rule: ruleForeignRestart, policy: nightly},
-		"KickPolicy nightly (suspended) decides when this restarts. Run:\n  ":                     {effect: deny, rule: ruleForeignRestart, policy: with(nightly, suspended)},
-		"KickPolicy nightly cannot redirect a restartedAt in a manifest. Remove it, and run:\n  ": {effect: deny, rule: ruleDeclared, policy: nightly},
-		"this restart bypasses KickPolicy nightly (a dry run). To ask KICK instead: ":             {effect: warn, rule: ruleForeignRestart, policy: with(nightly, dry)},
+		"KickPolicy nightly decides when this workload restarts. To request a restart, run:\n  ":                                                                                            {effect: deny, rule: ruleForeignRestart, policy: nightly},
+		"KickPolicy nightly (suspended) decides when this workload restarts. To request a restart, run:\n  ":                                                                                {effect: deny, rule: ruleForeignRestart, policy: with(nightly, suspended)},
+		"KickPolicy nightly decides when this workload restarts, and guard: Redirect cannot handle a restartedAt annotation in a manifest. Remove that annotation. For a restart, run:\n  ": {effect: deny, rule: ruleDeclared, policy: nightly},
+		"this restart bypasses KickPolicy nightly (a dry run). To restart when the policy allows it, use: ":                                                                                 {effect: warn, rule: ruleForeignRestart, policy: with(nightly, dry)},
 	} {
 		response := answer(decision, restart(t))
 		if got := response.Result.Message + strings.Join(response.Warnings, ""); got != want+"kubectl kick restart deployment/web -n shop" {

@@ -45,7 +45,7 @@ func TestBothWritersLearnThatADefaultOverridesAChoice(t *testing.T) {
 		}
 		want := []string{
 			"spec." + field + ": " + winner + " overrides " + value + " of ClusterKickPolicy all; to keep " + value + ", set it in this policy too",
-			"spec." + setting + " has no effect where KickPolicy nightly in namespace shop applies too, unless you set it there as well",
+			"spec." + setting + " has no effect on workloads that KickPolicy nightly in namespace shop also selects, unless you set it in that policy too",
 		}
 		if diff := cmp.Diff(want, append(overridesOfWeb(team, cluster), overridesOfWeb(cluster, team)...)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", setting, diff)

@@ -114,7 +114,7 @@ func TestARepeatedValueIsNotPromisedARestart(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "deployment-web", Annotations: map[string]string{wish.Annotation: taken}},
 		Spec:       v1alpha1.KickRequestSpec{TargetRef: v1alpha1.TargetRef{UID: "u-1"}},
 	})
-	want := []string{"this value of " + v1alpha1.RestartedAtAnnotation + " was written before, and asks for no further restart"}
+	want := []string{"this value of " + v1alpha1.RestartedAtAnnotation + " has already requested a restart, so KICK does not restart the workload again"}
 	if diff := cmp.Diff(want, r.Handle(t.Context(), restart(t)).Warnings); diff != "" {
 		t.Errorf("warnings (-want +got):\n%s", diff)
 	}

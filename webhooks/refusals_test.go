@@ -15,8 +15,8 @@ import (
 )
 
 func TestOnlyARealRefusalLeavesAnEvent(t *testing.T) {
-	const event = "Warning RestartRefused refused a restart by alice: KickPolicy nightly decides when this restarts. " +
-		"Run: kubectl kick restart deployment/web -n shop"
+	const event = "Warning RestartRefused refused a restart by alice: KickPolicy nightly decides when this workload restarts. " +
+		"To request a restart, run: kubectl kick restart deployment/web -n shop"
 	for name, tc := range map[string]struct {
 		edit  func(*admission.Request)
 		sight error

@@ -135,7 +135,7 @@ func TestTheGuardOfTheRunnerJudgesAStampOnALentTemplate(t *testing.T) {
 		v1alpha1.GuardEnforce:  {false, command},
 		v1alpha1.GuardRedirect: {false, command},
 		v1alpha1.GuardWarn:     {true, command},
-		v1alpha1.GuardOff:      {true, "no policy guards that workload"},
+		v1alpha1.GuardOff:      {true, "no policy blocks direct restarts of that workload"},
 	} {
 		primary := primaryOfWeb("1", nil)
 		primary.Labels = map[string]string{"app": "web-primary"}
@@ -147,7 +147,7 @@ func TestTheGuardOfTheRunnerJudgesAStampOnALentTemplate(t *testing.T) {
 		}
 		got := g.Handle(t.Context(), restart(t))
 		said := strings.Join(got.Warnings, "") + got.Result.Message
-		if got.Allowed != want.allowed || !strings.HasPrefix(said, "deployment/web-primary runs") || !strings.HasSuffix(said, want.ends) {
+		if got.Allowed != want.allowed || !strings.HasPrefix(said, "deployment/web-primary uses") || !strings.HasSuffix(said, want.ends) {
 			t.Errorf("%s: allowed %t: %s", mode, got.Allowed, said)
 		}
 	}

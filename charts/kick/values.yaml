@@ -9,18 +9,18 @@ nameOverride: ""
 # Replaces the whole prefix of resource names; empty means derived from the release name.
 fullnameOverride: ""
 
-# Namespace to install into instead of the release's own. It has to exist.
+# Namespace to install into instead of the release's namespace. It must already exist.
 namespaceOverride: ""
 
-# Labels added to every object and to the Pods. The chart's own labels win.
+# Labels added to every object and to the Pods. The chart's own labels take precedence.
 commonLabels: {}
 
-# The platform that the defaults adapt to: OpenShift, GKE, or Kubernetes for any other. Auto asks the cluster,
-# which helm template cannot do.
+# The platform that the defaults adapt to: OpenShift, GKE, or Kubernetes for any other. Auto detects the
+# platform from the cluster, which does not work with helm template.
 platform: Auto
 
-# Flag --watch-namespaces: the namespaces to work in; empty means all. The namespaces have to exist. With a
-# list, KICK gets Roles in these namespaces and its own, and no cluster-wide permission on workloads or
+# Flag --watch-namespaces: the namespaces to work in; empty means all. The namespaces must already exist. With
+# a list, KICK gets Roles in these namespaces and its own, and no cluster-wide permission on workloads or
 # Secrets.
 watchNamespaces: []
 
@@ -42,7 +42,7 @@ image:
   repository: ghcr.io/kick-dev/kick
   # Tag of the image; empty means the chart's appVersion.
   tag: ""
-  # Digest ("sha256:…") of the image; wins over the tag when set.
+  # Digest ("sha256:…") of the image; takes precedence over the tag.
   digest: ""
   # When the kubelet pulls the image: Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
@@ -58,14 +58,14 @@ serviceAccount:
   # Annotations of the service account.
   annotations: {}
 
-# ValidatingAdmissionPolicies let KICK's service account write only what KICK needs: restart times and KICK's
-# annotations on workloads, the caBundle of its webhooks, and its two Secrets. Deny refuses other writes. Warn
-# allows and audits them; choose it if a mutating webhook edits workloads during a restart. None installs no
-# policies. Empty means Deny if KICK has a ClusterRole, and otherwise None, because the policies are
-# cluster-wide.
+# ValidatingAdmissionPolicies let KICK's service account write only what KICK needs: the restartedAt
+# annotation (spec.restartAt of an Argo Rollout) and KICK's annotations on workloads, the caBundle of its
+# webhooks, and its two Secrets. Deny refuses other writes. Warn allows and audits them; choose it if a
+# mutating webhook edits workloads during a restart. None installs no policies. Empty means Deny if KICK has a
+# ClusterRole, and otherwise None, because the policies are cluster-wide.
 admissionPolicy: ""
 
-# Roles for the people who work with KICK.
+# RBAC roles for the users of KICK.
 userRoles:
   # Whether to create the ClusterRoles <prefix>-view, <prefix>-edit, <prefix>-restart and <prefix>-override. The
   # first two aggregate into the cluster's view, edit and admin. You bind the others yourself. With
@@ -96,7 +96,7 @@ requestTTL: ""
 # longer than requestTTL. Empty means 720h (30 days), unless requestTTL is set.
 historyTTL: ""
 
-# Flag --workers: how many workloads and sources KICK handles at the same time.
+# Flag --workers: how many workloads, and how many Secrets and ConfigMaps, KICK reconciles at the same time.
 workers: 32
 
 # Flag --max-concurrent-restarts: how many workloads of the cluster may be restarting at the same time; 0 sets
@@ -105,13 +105,13 @@ maxConcurrentRestarts: 50
 
 # Argo Rollouts. KICK always reads Rollouts, to recognize a Deployment behind a workloadRef.
 argoRollouts:
-  # Lets KICK patch Rollouts and watch ReplicaSets, and has the guard judge spec.restartAt. A policy also has to
-  # list Rollout in discovery.kinds.
+  # Lets KICK patch Rollouts and watch ReplicaSets, and makes the restart webhook check writes of
+  # spec.restartAt. A policy must also list Rollout in discovery.kinds.
   enabled: false
 
 # The Secrets Store CSI driver.
 secretsStoreCSI:
-  # Lets KICK read SecretProviderClassPodStatuses. A policy also has to say discovery.secretsStoreCSI: Follow.
+  # Lets KICK read SecretProviderClassPodStatuses. A policy must also set discovery.secretsStoreCSI: Follow.
   enabled: false
 
 # Where KICK finds Argo CD. Flux needs no settings.
@@ -119,18 +119,18 @@ gitOps:
   # Flag --argocd-namespaces: the namespaces of Argo CD's control planes. Empty means argocd, or none with
   # watchNamespaces. With watchNamespaces, KICK gets a Role in each to read the objects of Argo CD and Flux.
   argoCDNamespaces: []
-  # Flag --argocd-local-destinations: names and URLs under which Argo CD knows this cluster, beside in-cluster
-  # and https://kubernetes.default.svc.
+  # Flag --argocd-local-destinations: names and URLs under which Argo CD knows this cluster, in addition to
+  # in-cluster and https://kubernetes.default.svc.
   argoCDLocalDestinations: []
 
 # Flag --cluster-name: the name of this cluster in the messages of KickNotifications; empty means none.
 clusterName: ""
 
-# Permissions of KickNotifications.
+# Where KickNotifications may send messages, and which Secrets they may use.
 notifications:
   # Flag --notification-hosts: the hosts that may receive messages; empty means none. hooks.example.com permits
-  # https on its usual port. *.example.com permits all subdomains. https://hooks.example.com:8443 permits
-  # another port, and the port * permits any.
+  # https on port 443. *.example.com permits all subdomains. https://hooks.example.com:8443 permits another
+  # port, and the port * permits any.
   allowedHosts: []
   # Flag --notification-secrets: Secrets, as namespace/name, that KickNotifications of their namespace may use
   # without the label kick.dev/notification: "true".
@@ -145,10 +145,10 @@ tracing:
 
 # Rate limits for requests to the API server.
 kubeAPI:
-  # Flag --kube-api-qps: sustained requests per second for each kind of object. The limit is a safety net: the
-  # API server's own priorities protect other clients.
+  # Flag --kube-api-qps: sustained requests per second for each kind of object. The limit is a safety net: API
+  # Priority and Fairness protects other clients.
   qps: 500
-  # Flag --kube-api-burst: requests to the API server for each kind of object that may go out at once.
+  # Flag --kube-api-burst: the maximum burst of requests to the API server, for each kind of object.
   burst: 1000
 
 # The manager's log.
@@ -158,9 +158,9 @@ logging:
 
 # The metrics endpoint, served over TLS.
 metrics:
-  # Flags --metrics-auth and --metrics-bind-address: who may read the metrics. Authorized admits callers with
-  # the right to get /metrics. Anyone admits every caller. None turns the endpoint off. Empty means Authorized,
-  # or None with watchNamespaces, because checking a caller takes cluster-wide rights.
+  # Flags --metrics-auth and --metrics-bind-address: who may read the metrics. Authorized allows callers with
+  # RBAC permission to get /metrics. Anyone allows every caller. None turns the endpoint off. Empty means
+  # Authorized, or None with watchNamespaces, because checking a caller needs cluster-wide permissions.
   access: ""
   # Flag --metrics-bind-address: port of the metrics endpoint in the Pod. Its Service listens on 8443.
   port: 8443
@@ -185,14 +185,14 @@ metrics:
     enabled: false
     # Labels of the PrometheusRule, by which your Prometheus selects it.
     labels: {}
-    # Hours that a request may wait before the alert fires. Choose more than the longest time for which your
-    # schedules are closed.
+    # Hours that a restart may wait before the alert KickRequestWaitsTooLong fires. Choose more than the longest
+    # time for which your schedules are closed.
     waitingHours: 72
-    # Whether alerts about requests carry the namespace of the workload in the label namespace, so that the
-    # AlertmanagerConfig of that namespace gets them.
+    # Whether alerts about restarts set the label namespace to the workload's namespace, so that the
+    # AlertmanagerConfig in that namespace receives them.
     routeToTeams: false
-    # The alert fires this many days before the webhook certificate expires. Choose fewer days than remain at a
-    # regular renewal.
+    # The alert KickWebhookCertificateExpires fires this many days before the webhook certificate expires. Choose
+    # fewer days than remain at a regular renewal.
     certificateDays: 14
   # A dashboard for Grafana.
   dashboard:
@@ -204,7 +204,7 @@ metrics:
     # Annotations of the ConfigMap, such as the folder that Grafana's sidecar puts the dashboard into.
     annotations: {}
 
-# The endpoint of the probes.
+# The endpoint for the liveness and readiness probes.
 health:
   # Flag --health-probe-bind-address: port of /healthz and /readyz.
   port: 8081
@@ -222,14 +222,17 @@ webhook:
   existingSecret: ""
   # Certificates of the CA that issued existingSecret, as PEM text (use --set-file) or as PEM in base64.
   caBundle: ""
-  # The guard refuses restarts of managed workloads by anybody but KICK. It sees only writes of the annotation
-  # kubectl.kubernetes.io/restartedAt.
+  # The restart webhook. It refuses, redirects or warns about direct restarts of managed workloads, such as
+  # kubectl rollout restart, according to spec.guard of the policy. It sees only writes of the annotation
+  # kubectl.kubernetes.io/restartedAt, of Rancher's Redeploy annotation, and of an Argo Rollout's
+  # spec.restartAt.
   guard:
-    # Applies to restarts by hand while no replica answers. Ignore allows them. Fail refuses them, even for
-    # workloads that no policy selects. Rollbacks to an earlier stamp pass either way.
+    # What happens to direct restarts, such as kubectl rollout restart, while no replica of KICK responds. Ignore
+    # allows them. Fail refuses them, even for workloads that no policy selects. Rollbacks to an earlier
+    # restartedAt value are always allowed.
     failurePolicy: Ignore
-    # Namespaces without the guard, in addition to kube-system, kube-node-lease and KICK's own. List the
-    # namespaces of KICK's dependencies, so that you can restart them while KICK is down. The default covers
+    # Namespaces that the restart webhook skips, in addition to kube-system, kube-node-lease and KICK's own. List
+    # the namespaces of KICK's dependencies, so that you can restart them while KICK is down. The default covers
     # cert-manager and common network plugins.
     excludedNamespaces:
       - cert-manager
@@ -238,23 +241,25 @@ webhook:
       - kube-flannel
       - ovn-kubernetes
       - openshift-ovn-kubernetes
-    # Flag --guard-exempt-users: users who may restart managed workloads by hand.
+    # Flag --guard-exempt-users: users who may restart managed workloads directly, as with kubectl rollout
+    # restart.
     exemptUsers: []
-    # Flag --guard-exempt-groups: groups whose members may restart managed workloads by hand.
+    # Flag --guard-exempt-groups: groups whose members may restart managed workloads directly, as with kubectl
+    # rollout restart.
     exemptGroups: []
 
 # Whether and how cert-manager issues the webhook's certificate.
 certManager:
   # Auto uses cert-manager if the cluster has it at the time of the install or upgrade. Always and Never do not
-  # look at the cluster. Without cert-manager the manager makes and renews the certificate.
-  # webhook.existingSecret wins over all three.
+  # check the cluster. Without cert-manager, KICK creates and renews a self-signed certificate.
+  # webhook.existingSecret takes precedence over this value.
   use: Auto
   # Your own issuer, as {name: …, kind: …, group: …}; empty means the release's own CA. kind defaults to
-  # Issuer and group to cert-manager.io. The issuer has to write its CA to ca.crt in the Secret.
+  # Issuer and group to cert-manager.io. The issuer must write its CA to ca.crt in the Secret.
   issuerRef: {}
 
 # Requests and limits of the manager. GOMEMLIMIT is set to nine tenths of limits.memory. There is no CPU
-# limit: throttling would delay admission answers.
+# limit: throttling would delay the webhooks' responses.
 resources:
   requests:
     cpu: 50m
@@ -262,17 +267,18 @@ resources:
   limits:
     memory: 512Mi
 
-# Further flags of the manager, such as --zap-encoder=console. They come last and win.
+# Additional flags of the manager, such as --zap-encoder=console. They come last, so they override the chart's
+# flags.
 extraArgs: []
 
-# Further environment variables of the manager, as in a container's env. They replace those that the chart
+# Additional environment variables of the manager, as in a container's env. They replace those that the chart
 # sets, such as GOMEMLIMIT.
 extraEnv: []
 
-# Further volumes of the Pods, such as a ConfigMap with the CA of your own receivers.
+# Additional volumes of the Pods, such as a ConfigMap with the CA of your own receivers.
 extraVolumes: []
 
-# Where the manager finds the further volumes, as in a container's volumeMounts.
+# Where to mount extraVolumes in the manager's container, as in a container's volumeMounts.
 extraVolumeMounts: []
 
 # Seconds that a terminating Pod gets to finish its work and release the leader's Lease. With more than 10, it
@@ -281,24 +287,25 @@ terminationGracePeriodSeconds: 30
 
 # Limits on evictions of the Pods.
 podDisruptionBudget:
-  # Whether to create a PodDisruptionBudget. It never holds up the drain of a node: one Pod may always go.
+  # Whether to create a PodDisruptionBudget. It never blocks the drain of a node, because one Pod can always be
+  # evicted.
   enabled: true
   # How many Pods may be unavailable at the same time.
   maxUnavailable: 1
 
 # Which connections the Pods accept and make.
 networkPolicy:
-  # Whether to create a NetworkPolicy. It admits the node's probes, metrics readers from metricsFrom, and
+  # Whether to create a NetworkPolicy. It allows the node's probes, metrics readers from metricsFrom, and
   # webhook calls from anywhere, because the API server's address is not known in advance.
   enabled: false
-  # Who may connect to the metrics port, as in a NetworkPolicy's from; empty means everybody.
+  # Who may connect to the metrics port, as in a NetworkPolicy's from; empty means any client.
   metricsFrom: []
   # Destinations that the Pods may connect to, as in a NetworkPolicy's egress; empty means all. Include the API
   # server, the collector of tracing.endpoint and the receivers of notifications.
   egress: []
 
-# Security context of the Pods. Your keys merge with the defaults, and null removes a key. An id of Auto means
-# 65532, and no id on OpenShift, which assigns its own.
+# Security context of the Pods. Your keys merge with the defaults, and null removes a key. An ID of Auto means
+# 65532, and no ID on OpenShift, which assigns its own.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: Auto
@@ -320,7 +327,7 @@ securityContext:
 # replica then needs its own node, with webhook.port, metrics.port and health.port free.
 hostNetwork: false
 
-# With false the Pods run in a user namespace of their own.
+# If false, the Pods run in their own user namespace.
 hostUsers: true
 
 # DNS policy of the Pods; empty means ClusterFirst, or ClusterFirstWithHostNet with hostNetwork.

@@ -37,11 +37,11 @@ func TestParseOptions(t *testing.T) {
 		"its own namespace": {
 			[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a,n"}, `"n", KICK's own namespace`,
 		},
-		"reviews for metrics":   {[]string{"--namespace=n", "--watch-namespaces=a"}, "--metrics-auth needs cluster-wide rights"},
+		"reviews for metrics":   {[]string{"--namespace=n", "--watch-namespaces=a"}, "--metrics-auth needs cluster-wide permissions"},
 		"metrics for everybody": {[]string{"--namespace=n", "--watch-namespaces=a", "--metrics-auth=false"}, ""},
 		"a look at the registration": {
 			[]string{"--namespace=n", "--metrics-bind-address=0", "--watch-namespaces=a", "--webhook-configuration=kick"},
-			"--webhook-configuration needs cluster-wide rights",
+			"--webhook-configuration needs cluster-wide permissions",
 		},
 		"a certificate for no Service": {
 			[]string{"--namespace=n", "--webhook-cert-secret=tls", "--webhook-configuration=kick"}, "needs --webhook-service",
@@ -130,15 +130,15 @@ func TestTheEndpointOfTheCollector(t *testing.T) {
 		"HTTPS://[::1]/":                    "https://[::1]:443",
 		"https://otlp.example.com:4317":     "https://otlp.example.com:4317",
 		"HTTP://[::1]:4317":                 "http://[::1]:4317",
-		"collector:4317":                    "has to begin with http://",
-		"10.0.0.1:4317":                     "has to look like http://",
-		"grpc://collector:4317":             "has to begin with http://",
-		"http://":                           "names no host",
-		"http://:4317":                      "names no host",
+		"collector:4317":                    "must start with http://",
+		"10.0.0.1:4317":                     "write a URL such as http://",
+		"grpc://collector:4317":             "must start with http://",
+		"http://":                           "has no host",
+		"http://:4317":                      "has no host",
 		"http://collector:0":                "0 is not a port",
 		"http://collector:70000":            "70000 is not a port",
-		"http://collector:4318/v1/traces":   "has no paths",
-		"http://collector:4317?timeout=10s": "has no paths",
+		"http://collector:4318/v1/traces":   "has a path, query or fragment",
+		"http://collector:4317?timeout=10s": "has a path, query or fragment",
 		"https://kick:token@collector:4317": "OTEL_EXPORTER_OTLP_HEADERS",
 	} {
 		o, err := parseOptions([]string{"--namespace=kick-system", "--otlp-traces-endpoint=" + text})

@@ -95,7 +95,7 @@ func TestAPauseThatTheReceiverAsksForHolds(t *testing.T) {
 			s.ask(http.StatusTooManyRequests, "30")
 			asked := s.now
 			s.mustPass()
-			if ready := s.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing || !strings.Contains(ready.Message, "a pause of 30s") {
+			if ready := s.ready(); ready.Reason != v1alpha1.ReasonDeliveryFailing || !strings.Contains(ready.Message, "retry after 30s") {
 				t.Errorf("%+v", ready)
 			}
 			s.answer(http.StatusOK)
@@ -120,7 +120,7 @@ func TestAReceiverThatAsksForAWeekIsNamed(t *testing.T) {
 	s.ask(http.StatusServiceUnavailable, "604800")
 	began := s.now
 	s.mustPass()
-	if ready := s.ready(); !strings.Contains(ready.Message, "asks for a pause of 7d, of which KICK keeps 60m") {
+	if ready := s.ready(); !strings.Contains(ready.Message, "asked KICK to retry after 7d, but KICK waits at most 60m") {
 		t.Errorf("%+v", ready)
 	}
 	s.answer(http.StatusOK)
@@ -260,7 +260,7 @@ func TestAMessageThatStaysFaultyIsGivenUp(t *testing.T) {
 	s.answer(http.StatusUnprocessableEntity)
 	s.finish()
 	s.expectSent("a", "a", "a", "a", "a")
-	if ready := s.ready(); !strings.HasSuffix(ready.Message, "the message was given up") {
+	if ready := s.ready(); !strings.HasSuffix(ready.Message, "KICK dropped the message") {
 		t.Errorf("%+v", ready)
 	}
 }

@@ -55,7 +55,7 @@ func TestTestMessagesKeepThePaceAndSkipTheBackOff(t *testing.T) {
 }
 
 func TestAReceiverThatWantsNoMessageGetsNoTestMessage(t *testing.T) {
-	for want, status := range map[string]int{"it is gone": http.StatusGone, "a pause until 2026-08-06T13:10:00Z": http.StatusTooManyRequests} {
+	for want, status := range map[string]int{"it no longer exists": http.StatusGone, "send nothing until 2026-08-06T13:10:00Z": http.StatusTooManyRequests} {
 		s := newStory(t)
 		s.ask(status, "600")
 		for _, id := range []string{"1", "2"} {

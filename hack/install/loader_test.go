@@ -20,7 +20,7 @@ func TestALoadCountsOnlyIfTheImageHasArrived(t *testing.T) {
 		t.Run(title, func(t *testing.T) {
 			c := newCheckout(t, local.context, local.nodes...)
 			_, tag := c.installed()
-			if !strings.Contains(c.said.String(), "cannot check that the image has arrived") {
+			if !strings.Contains(c.said.String(), "cannot check that the image was loaded") {
 				t.Errorf("without a list of images it says\n%s", c.said)
 			}
 			c.write("bin/"+local.lister, "#!/bin/sh\necho pause:3\necho "+loadedRepository+":"+tag+"\n")

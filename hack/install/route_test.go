@@ -43,17 +43,17 @@ func TestChooseRoute(t *testing.T) {
 		"only the name of minikube":   {context: "minikube", nodes: nodes{cloudNode}, wantsError: "IMAGE="},
 		"only the nodes of kind":      {context: "docker-desktop", nodes: nodes{kindNode}, wantsError: "IMAGE="},
 		"another cluster of kind":     {context: "kind-other", nodes: nodes{kindNode}, wantsError: "IMAGE="},
-		"a loader, two architectures": {context: "kind-dev", nodes: nodes{kindNode, armNode}, wantsError: "kind loads one image"},
+		"a loader, two architectures": {context: "kind-dev", nodes: nodes{kindNode, armNode}, wantsError: "kind loads an image for only one platform"},
 		"two architectures":           {nodes: nodes{armNode, cloudNode, armNode}, image: mine, want: "for linux/amd64,linux/arm64, pushed to " + mine},
 		"no nodes":                    {image: mine, want: "for linux/amd64,linux/arm64, pushed to " + mine},
 		"a node that has just joined": {nodes: nodes{armNode, node("new", "", "")}, image: mine, want: "for linux/arm64, pushed to " + mine},
 		"some nodes with Windows":     {nodes: nodes{armNode, node("w", "", "windows/amd64")}, image: mine, want: "for linux/arm64, pushed to " + mine, unsupported: "windows/amd64"},
 		"no node that can run KICK":   {nodes: nodes{node("z", "", "linux/s390x")}, image: mine, wantsError: "the nodes are linux/s390x"},
-		"no registry":                 {image: "you/kick", wantsError: "is no registry/repository"},
+		"no registry":                 {image: "you/kick", wantsError: "write registry/repository"},
 		"Docker Hub":                  {image: "docker.io/you/kick", want: "for linux/amd64,linux/arm64, pushed to docker.io/you/kick"},
 		"a nested path on Docker Hub": {image: "docker.io/you/tools/kick", wantsError: "write docker.io/USER/NAME"},
 		"a tag":                       {image: mine + ":v1", wantsError: "without a tag"},
-		"a second value for Helm":     {image: mine + ",replicas=0", wantsError: "is no registry/repository"},
+		"a second value for Helm":     {image: mine + ",replicas=0", wantsError: "write registry/repository"},
 	} {
 		t.Run(title, func(t *testing.T) {
 			way, err := chooseRoute(cluster{context: c.context, name: c.cluster}, c.nodes, c.image)

@@ -211,7 +211,7 @@ func TestAPushThatCannotBeRightWritesNothing(t *testing.T) {
 	if err := packFile(r.path(r.chartArchive), other); err != nil {
 		t.Fatal(err)
 	}
-	refused(r.named, "does not fit SHA256SUMS")
+	refused(r.named, "does not match SHA256SUMS")
 	sum(t, r)
 	refused(r.named, "charts/kick:1.2.3 is already published with other content")
 	r.version = "v1.2.4"

@@ -195,24 +195,24 @@ func TestTheCheckFindsADamagedRelease(t *testing.T) {
 		want  string
 	}{
 		"a byte of the manifest":      {func(t *testing.T) { replace(t, r.manifest, "registry", "registrx") }, "the checksum of install.yaml"},
-		"a sum that is missing":       {func(t *testing.T) { replace(t, r.checksum, "  "+r.manifest, "  "+r.chartArchive) }, "is about"},
+		"a sum that is missing":       {func(t *testing.T) { replace(t, r.checksum, "  "+r.manifest, "  "+r.chartArchive) }, "lists"},
 		"another file":                {func(t *testing.T) { write(t, r.path("x"), ""); t.Cleanup(func() { _ = os.Remove(r.path("x")) }) }, "holds"},
 		"the image's version":         {func(t *testing.T) { replace(t, r.manifest, ":v1.2.3", ":v1.2.2") }, "runs image"},
 		"the image's repository":      {func(t *testing.T) { replace(t, r.manifest, "registry/", "other/") }, "runs image"},
 		"an image of another tag":     {func(t *testing.T) { replace(t, r.imageArchive(here), "kick:v1.2.3", "kick:v1.2.2") }, "not found"},
 		"an image for another system": {func(t *testing.T) { replace(t, r.imageArchive(here), `"linux"`, `"plan9"`) }, "is for plan9"},
-		"another entrypoint":          {func(t *testing.T) { replace(t, r.imageArchive(here), `"/manager"`, `"/missing"`) }, "no executable copy"},
+		"another entrypoint":          {func(t *testing.T) { replace(t, r.imageArchive(here), `"/manager"`, `"/missing"`) }, "not an executable copy"},
 		"krew's version":              {func(t *testing.T) { replace(t, krewManifest, "version: v", "version: ") }, "the version is"},
 		"krew's platform":             {func(t *testing.T) { replace(t, krewManifest, "os: linux", "os: plan9") }, "no archive is listed"},
-		"krew's address":              {func(t *testing.T) { replace(t, krewManifest, ".tar.gz", ".zip") }, "no file of this release"},
+		"krew's address":              {func(t *testing.T) { replace(t, krewManifest, ".tar.gz", ".zip") }, "not a file of this release"},
 		"krew's digest":               {func(t *testing.T) { replace(t, krewManifest, `sha256: "`, `sha256: "0`) }, "has the checksum"},
-		"krew's program":              {func(t *testing.T) { replace(t, krewManifest, "bin: kubectl-", "bin: ") }, "no executable copy"},
+		"krew's program":              {func(t *testing.T) { replace(t, krewManifest, "bin: kubectl-", "bin: ") }, "not an executable copy"},
 		"a CRD that is missing":       {func(t *testing.T) { replace(t, r.manifest, "CustomResourceDefinition", "Service") }, "CRDs"},
 		"no namespace":                {func(t *testing.T) { replace(t, r.manifest, "kind: Namespace", "kind: Service") }, "begins with"},
 		"a manifest that is none":     {func(t *testing.T) { replace(t, r.manifest, "kind: Namespace", "kind: [") }, "document 0"},
 		"an SBOM that is none":        {func(t *testing.T) { replace(t, here.sbom(), "{", "(") }, "invalid character"},
-		"another format":              {func(t *testing.T) { replace(t, here.sbom(), "CycloneDX", "SPDX") }, "no CycloneDX"},
-		"an SBOM of another version":  {func(t *testing.T) { replace(t, here.sbom(), "v1.2.3", "v1.2.2") }, "is about version"},
+		"another format":              {func(t *testing.T) { replace(t, here.sbom(), "CycloneDX", "SPDX") }, "not a CycloneDX"},
+		"an SBOM of another version":  {func(t *testing.T) { replace(t, here.sbom(), "v1.2.3", "v1.2.2") }, "describes version"},
 		"a module that is not billed": {func(t *testing.T) { replace(t, here.sbom(), "./part", "./other") }, "says"},
 		"a chart of another version": {func(t *testing.T) {
 			t.Cleanup(func() { writeArchive(t, r.path(r.chartArchive), "version: 1.2.3\nappVersion: v1.2.3\n") })
@@ -233,7 +233,7 @@ func TestTheCheckFindsADamagedRelease(t *testing.T) {
 	t.Run("a binary of another version", func(t *testing.T) {
 		other := *r
 		other.version = "v9.9.9"
-		if err := checkBinary(t.Context(), &other, here); err == nil || !strings.Contains(err.Error(), "does not hold the version v9.9.9") {
+		if err := checkBinary(t.Context(), &other, here); err == nil || !strings.Contains(err.Error(), "does not contain the version v9.9.9") {
 			t.Error(err)
 		}
 	})

@@ -80,12 +80,12 @@ func TestFailuresDoNotRevealTheURL(t *testing.T) {
 	}))
 	defer broken.Close()
 	for target, want := range map[string]string{
-		closed.URL:    "the receiver cannot be connected to",
-		untrusted.URL: "the certificate of the receiver is not trusted",
-		plain.URL:     "the receiver answers with status 500",
-		broken.URL:    "the connection to the receiver broke",
-		strings.Replace(plain.URL, "http:", "https:", 1): "the receiver does not speak TLS",
-		"https://nowhere.invalid":                        "the host of the receiver cannot be looked up",
+		closed.URL:    "KICK cannot connect to the receiver",
+		untrusted.URL: "the receiver's TLS certificate is not trusted",
+		plain.URL:     "the receiver responded with HTTP status 500",
+		broken.URL:    "the connection to the receiver was lost",
+		strings.Replace(plain.URL, "http:", "https:", 1): "the URL starts with https://, but the receiver does not use TLS",
+		"https://nowhere.invalid":                        "the DNS lookup of the receiver's host failed",
 	} {
 		outcome := New("").Send(t.Context(), endpoint(t, target), hello)
 		if outcome.Failure != want {
@@ -102,12 +102,12 @@ func TestASilentReceiverIsAbandoned(t *testing.T) {
 	defer func() { _ = listener.Close() }()
 	sender := New("")
 	sender.client.Timeout = 1 // nanosecond
-	if outcome := sender.Send(t.Context(), endpoint(t, "http://"+listener.Addr().String()), hello); outcome.Failure != "the receiver does not answer in time" {
+	if outcome := sender.Send(t.Context(), endpoint(t, "http://"+listener.Addr().String()), hello); outcome.Failure != "the request to the receiver timed out" {
 		t.Errorf("%+v", outcome)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if outcome := New("").Send(ctx, endpoint(t, "http://"+listener.Addr().String()), hello); outcome.Failure != "the attempt was broken off" {
+	if outcome := New("").Send(ctx, endpoint(t, "http://"+listener.Addr().String()), hello); outcome.Failure != "the attempt to send was canceled" {
 		t.Errorf("%+v", outcome)
 	}
 }

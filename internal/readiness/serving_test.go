@@ -94,7 +94,7 @@ func (s server) presents(t *testing.T, p issued) bool {
 
 func TestReadyMeansThatTheWebhookAnswersWithAValidCertificate(t *testing.T) {
 	s := newServer(t)
-	if err := s.ready(); err == nil || !strings.Contains(err.Error(), "does not answer") {
+	if err := s.ready(); err == nil || !strings.Contains(err.Error(), "does not respond") {
 		t.Errorf("before the start: %v", err)
 	}
 	first := issue(t, "kick")
@@ -144,7 +144,7 @@ func TestAReplicaThatServesAnOldCertificateIsNotReady(t *testing.T) {
 	elsewhere := t.TempDir()
 	store(t, elsewhere, issue(t, "kick"))
 	s.CertDir = elsewhere
-	if err := s.ready(); err == nil || !strings.Contains(err.Error(), "on disk") {
+	if err := s.ready(); err == nil || !strings.Contains(err.Error(), "from disk") {
 		t.Errorf("ready: %v", err)
 	}
 }
@@ -154,7 +154,7 @@ func TestEachNewReasonForNotBeingReadyIsLogged(t *testing.T) {
 	log := funcr.New(func(_, line string) { logged = append(logged, line) }, funcr.Options{})
 	var fault error
 	check := withLog(log, "trust", func(*http.Request) error { return fault })
-	unknown, late := errors.New("it holds no CA yet"), errors.New("connection refused")
+	unknown, late := errors.New("it contains no CA certificate yet"), errors.New("connection refused")
 	for _, fault = range []error{nil, unknown, unknown, late, nil, nil, late} {
 		if err := check(httptest.NewRequest(http.MethodGet, "/readyz", nil)); !errors.Is(err, fault) {
 			t.Errorf("the check says %v, want %v", err, fault)

@@ -35,7 +35,7 @@ func TestAReplicaIsReadyOnceItsCertificateIsTrusted(t *testing.T) {
 		want       string // in the error; empty for ready
 	}{
 		"its CA":                  {ours, registration(ours.authority), ""},
-		"no CA yet":               {ours, registration(""), "it holds no CA yet"},
+		"no CA yet":               {ours, registration(""), "it contains no CA certificate yet"},
 		"the CA of another":       {ours, registration(elsewhere.authority), "unknown authority"},
 		"a name that is not ours": {elsewhere, registration(elsewhere.authority), "not kick-webhook.kick-system.svc"},
 		"no registration":         {ours, nil, "not found"},

@@ -68,9 +68,9 @@ func TestAFailedReleaseAndABlockedRolloutWarnOnTheWorkload(t *testing.T) {
 
 func TestKickDelayedSaysWhetherTheWaitCanEndEarlier(t *testing.T) {
 	for want, gate := range map[string]*v1alpha1.Gate{
-		"waits until T at the latest:": {Reason: v1alpha1.ReasonMinInterval, EndsAt: "T"},
-		"waits until T:":               {Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: "T"},
-		"waits with no fixed end:":     {Reason: v1alpha1.ReasonPolicySuspended},
+		"is delayed until T at the latest:": {Reason: v1alpha1.ReasonMinInterval, EndsAt: "T"},
+		"is delayed until T:":               {Reason: v1alpha1.ReasonOutsideSchedule, RequeueAt: "T"},
+		"is delayed with no known end:":     {Reason: v1alpha1.ReasonPolicySuspended},
 	} {
 		told, request := &notes{}, &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Gate: gate}}
 		(&Events{Recorder: told}).Delayed(request, request)

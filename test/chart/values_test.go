@@ -74,14 +74,14 @@ func TestUnworkableValuesAreRefusedInOneSentence(t *testing.T) {
 		},
 		"readers of open metrics": {
 			release{values: `metrics: {access: Anyone, readers: [{name: a, namespace: b}]}`},
-			"metrics.readers is about metrics.access: Authorized",
+			"metrics.readers applies only with metrics.access: Authorized",
 		},
 		"a monitor of no metrics": {
-			release{values: `metrics: {access: None, serviceMonitor: {enabled: true}}`}, "metrics.serviceMonitor.enabled needs metrics",
+			release{values: `metrics: {access: None, serviceMonitor: {enabled: true}}`}, "metrics.serviceMonitor.enabled needs the metrics endpoint",
 		},
 		"alerts about no metrics, of which one would fire for ever": {
 			release{values: `{watchNamespaces: [shop], metrics: {prometheusRule: {enabled: true}}}`},
-			"metrics.prometheusRule.enabled needs metrics",
+			"metrics.prometheusRule.enabled needs the metrics endpoint",
 		},
 		"two leaders": {
 			release{values: `leaderElection: {enabled: false}`}, "replicas: 2 needs leaderElection.enabled: true",
@@ -91,7 +91,7 @@ func TestUnworkableValuesAreRefusedInOneSentence(t *testing.T) {
 		},
 		"a CA of nothing": {release{values: `webhook: {caBundle: eA==}`}, "webhook.existingSecret, which is empty"},
 		"reviews without a ClusterRole": {
-			release{values: `{watchNamespaces: [a], metrics: {access: Authorized}}`}, "say Anyone",
+			release{values: `{watchNamespaces: [a], metrics: {access: Authorized}}`}, "set Anyone",
 		},
 		"one port for two things": {release{values: `metrics: {port: 9443}`}, "webhook.port and metrics.port are both 9443"},
 		"one port for the probes and the metrics": {

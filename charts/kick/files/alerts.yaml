@@ -8,8 +8,8 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: No replica of KICK leads, so nothing is restarted.
-      description: No change is lost. The next leader catches up.
+      summary: KICK has no leader, so no workload is restarted.
+      description: Check KICK's Pods and their logs, and that Prometheus can scrape them. No change is lost, because the next leader catches up.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kicknoleader
   - alert: KickWebhookCertificateExpires
     expr: min by (namespace) (kick_webhook_certificate_expiry_timestamp_seconds) - time() < 1209600
@@ -18,7 +18,7 @@ groups:
       severity: critical
     annotations:
       summary: "The certificate of KICK's webhooks expires in {{ $value | humanizeDuration }}."
-      description: After expiry the API server refuses new policies. webhook.guard.failurePolicy then decides on restarts by hand.
+      description: After it expires, the API server refuses new policies, and the chart value webhook.guard.failurePolicy decides whether kubectl rollout restart works. Run kubectl kick doctor.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickwebhookcertificateexpires
   - alert: KickLedgerWriteErrors
     expr: sum by (namespace) (increase(kick_ledger_write_errors_total[15m])) > 0
@@ -26,7 +26,7 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: KICK cannot write its ledger.
+      summary: KICK cannot write its ledger (the KickLedger objects that record changes to Secrets and ConfigMaps).
       description: Restarts wait until KICK can record their changes. The manager's log names the error.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickledgerwriteerrors
   - alert: KickMemoryNearLimit
@@ -36,7 +36,7 @@ groups:
       severity: warning
     annotations:
       summary: "A replica of KICK uses {{ $value | humanize1024 }}B, which is close to its memory limit."
-      description: Double the chart's resources.limits.memory.
+      description: Double the chart value resources.limits.memory.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickmemorynearlimit
   - alert: KickOutOfMemory
     expr: kube_pod_container_status_last_terminated_reason{namespace="kick-system", pod=~"kick-.*", container="manager", reason="OOMKilled"} == 1 and on (namespace, pod) increase(kube_pod_container_status_restarts_total{namespace="kick-system", pod=~"kick-.*", container="manager"}[30m]) > 0
@@ -44,23 +44,23 @@ groups:
       severity: critical
     annotations:
       summary: A replica of KICK was killed because it ran out of memory.
-      description: Double the chart's resources.limits.memory.
+      description: Double the chart value resources.limits.memory.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickoutofmemory
   - alert: KickNewPodsCrash
     expr: max by (namespace, workload_namespace) (kick_namespace_restarts_crashing) > 0
     labels:
       severity: warning
     annotations:
-      summary: "New Pods crash in {{ $value }} restarts by KICK."
-      description: A change of a Secret or ConfigMap may be bad. kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workloads.
+      summary: "New Pods are crashing after a restart by KICK (workloads affected: {{ $value }})."
+      description: The new value of a Secret or ConfigMap may be wrong. kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workloads.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kicknewpodscrash
   - alert: KickRestartFailed
     expr: max by (namespace, workload_namespace) (kick_namespace_requests{phase="Failed"}) > 0
     labels:
       severity: warning
     annotations:
-      summary: "{{ $value }} restarts by KICK have failed."
-      description: New Pods did not become ready, or somebody undid the restart. kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workloads.
+      summary: "A restart by KICK has failed (workloads affected: {{ $value }})."
+      description: New Pods did not become ready, or the restart was rolled back or removed. kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workloads.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickrestartfailed
   - alert: KickRequestStalled
     expr: max by (namespace, workload_namespace) (kick_namespace_requests_stalled) > 0
@@ -68,7 +68,7 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "{{ $value }} restarts wait for somebody to act."
+      summary: "A restart by KICK is blocked until you fix the cause (workloads affected: {{ $value }})."
       description: kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workloads and the reasons.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickrequeststalled
   - alert: KickRequestWaitsTooLong
@@ -77,8 +77,8 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "A restart has been waiting for {{ $value | humanizeDuration }}."
-      description: kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workload, the reason and the next opening.
+      summary: "A restart by KICK has been waiting for {{ $value | humanizeDuration }}."
+      description: kubectl get kickrequests -n {{ $labels.workload_namespace }} shows the workload, the reason and when the next window opens.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickrequestwaitstoolong
   - alert: KickPolicyNotInForce
     expr: max by (namespace) (kick_policies{ready="False"}) > 0
@@ -86,7 +86,7 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "{{ $value }} KickPolicies are not in force."
+      summary: "A KICK policy is not Ready (policies affected: {{ $value }})."
       description: kubectl get kickpolicies -A shows the policies and the reasons.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kickpolicynotinforce
   - alert: KickNotificationsNotDelivered
@@ -95,6 +95,6 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "{{ $value }} messages of KickNotifications are not delivered."
+      summary: "KICK cannot deliver notifications (messages waiting: {{ $value }})."
       description: kubectl get kicknotifications -A shows the notifications and the reasons.
       runbook_url: https://github.com/kick-dev/kick/blob/main/docs/operations.md#kicknotificationsnotdelivered

@@ -36,14 +36,14 @@ func TestAFaultyEndpointIsRefusedWithoutRepeatingIt(t *testing.T) {
 	for name, c := range map[string]struct{ url, headers, want string }{
 		"no URL":           {"", "", "its key url is missing or empty"},
 		"blanks":           {" \n", "", "its key url is missing or empty"},
-		"no scheme":        {"hooks.example.com/" + token, "", "no URL of the form"},
-		"another scheme":   {"ftp://hooks.example.com/" + token, "", "no URL of the form"},
-		"no host":          {"https:///" + token, "", "no URL of the form"},
-		"a broken escape":  {"https://hooks.example.com/%zz" + token, "", "no URL of the form"},
+		"no scheme":        {"hooks.example.com/" + token, "", "not a URL of the form"},
+		"another scheme":   {"ftp://hooks.example.com/" + token, "", "not a URL of the form"},
+		"no host":          {"https:///" + token, "", "not a URL of the form"},
+		"a broken escape":  {"https://hooks.example.com/%zz" + token, "", "not a URL of the form"},
 		"a password":       {"https://user:" + token + "@hooks.example.com/", "", "with a user name"},
-		"no colon":         {good, "A: b\nAuthorization " + token, "line 2 of its key headers is no header"},
-		"a blank in it":    {good, "Author ization: " + token, "line 1 of its key headers is no header"},
-		"a control":        {good, "A: " + token + "\x00", "line 1 of its key headers is no header"},
+		"no colon":         {good, "A: b\nAuthorization " + token, "line 2 of its key headers is not a header"},
+		"a blank in it":    {good, "Author ization: " + token, "line 1 of its key headers is not a header"},
+		"a control":        {good, "A: " + token + "\x00", "line 1 of its key headers is not a header"},
 		"the content type": {good, "content-type: " + token, "line 1 of its key headers sets a header that KICK sets itself"},
 		"the host":         {good, "A: b\n\nHost: " + token, "line 3 of its key headers sets a header that KICK sets itself"},
 	} {
@@ -105,7 +105,7 @@ func TestMessagesGoToPermittedHostsOnly(t *testing.T) {
 
 func TestInvalidHostsAreRefused(t *testing.T) {
 	for _, text := range []string{"", "*", "*.", "https://", "a.test/path", "ftp://a.test", "a.test:http", "a.*.test", "user@a.test", "a b", "https://a.test:123456"} {
-		if hosts, err := ParseHosts([]string{"good.test", text}); err == nil || !strings.Contains(err.Error(), "want a host such as") {
+		if hosts, err := ParseHosts([]string{"good.test", text}); err == nil || !strings.Contains(err.Error(), "write a host such as") {
 			t.Errorf("%q: %v, %v", text, hosts, err)
 		}
 	}

@@ -31,7 +31,7 @@ func TestMessagesByFormat(t *testing.T) {
 			"datacontenttype": "application/json", "data": data,
 		}},
 		v1alpha1.FormatSlack: {"application/json", map[string]any{
-			"text": "Deployment web in shop failed to restart (RolloutFailed): because\nBecause of Secret db",
+			"text": "Deployment web in namespace shop failed to restart (RolloutFailed): because\nTriggered by Secret db",
 		}},
 	} {
 		message, err := Compose(event, format)
@@ -74,24 +74,24 @@ func TestEveryFormatNamesTheClusterAsText(t *testing.T) {
 
 func TestSentences(t *testing.T) {
 	for want, edit := range map[string]func(*Event){
-		"Deployment web in shop was restarted\nBecause of Secret db": func(e *Event) { e.Type = v1alpha1.NotifySucceeded },
-		"Deployment web in shop waits to be restarted (R): because\nBecause of Secret db": func(e *Event) {
+		"Deployment web in namespace shop was restarted\nTriggered by Secret db": func(e *Event) { e.Type = v1alpha1.NotifySucceeded },
+		"Deployment web in namespace shop is still waiting for its restart (R): because\nTriggered by Secret db": func(e *Event) {
 			e.Type, e.Reason = v1alpha1.NotifyWaitingTooLong, "R"
 		},
-		"Deployment web in shop failed to restart (R): &lt;!channel&gt; &amp; more\nBecause of Secret db": func(e *Event) {
+		"Deployment web in namespace shop failed to restart (R): &lt;!channel&gt; &amp; more\nTriggered by Secret db": func(e *Event) {
 			e.Reason, e.Message = "R", "<!channel> & more"
 		},
-		"Deployment web in shop was restarted\nBecause of a request by alice": func(e *Event) {
+		"Deployment web in namespace shop was restarted\nTriggered by a manual restart by alice": func(e *Event) {
 			e.Type, e.Causes = v1alpha1.NotifySucceeded, []v1alpha1.SourceChange{{Kind: v1alpha1.Manual, Name: "alice"}}
 		},
-		"Deployment web in shop was restarted\nBecause of ConfigMap a, ConfigMap a, ConfigMap a, ConfigMap a and 5 more": func(e *Event) {
+		"Deployment web in namespace shop was restarted\nTriggered by ConfigMap a, ConfigMap a, ConfigMap a, ConfigMap a and 5 more": func(e *Event) {
 			e.Type, e.CausesOmitted = v1alpha1.NotifySucceeded, 3
 			e.Causes = nil
 			for range 6 {
 				e.Causes = append(e.Causes, v1alpha1.SourceChange{Kind: v1alpha1.ConfigMap, Name: "a"})
 			}
 		},
-		"Deployment web in shop was restarted": func(e *Event) { e.Type, e.Causes = v1alpha1.NotifySucceeded, nil },
+		"Deployment web in namespace shop was restarted": func(e *Event) { e.Type, e.Causes = v1alpha1.NotifySucceeded, nil },
 	} {
 		event := *End(request(v1alpha1.PhaseFailed, "R"))
 		edit(&event)

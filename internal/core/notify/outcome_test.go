@@ -27,17 +27,17 @@ func TestAPauseThatAReceiverAsksFor(t *testing.T) {
 		want   Outcome
 	}{
 		"is kept": {429, 30 * time.Second, Outcome{
-			Unavailable, "the receiver answers with status 429 and asks for a pause of 30s", 30 * time.Second,
+			Unavailable, "the receiver responded with HTTP status 429 and asked KICK to retry after 30s", 30 * time.Second,
 		}},
 		"is named if it is too long": {503, 7 * 24 * time.Hour, Outcome{
-			Unavailable, "the receiver answers with status 503 and asks for a pause of 7d, of which KICK keeps 60m", 7 * 24 * time.Hour,
+			Unavailable, "the receiver responded with HTTP status 503 and asked KICK to retry after 7d, but KICK waits at most 60m", 7 * 24 * time.Hour,
 		}},
 		"is no fault of the message": {403, time.Minute, Outcome{
-			Unavailable, "the receiver answers with status 403 and asks for a pause of 60s", time.Minute,
+			Unavailable, "the receiver responded with HTTP status 403 and asked KICK to retry after 60s", time.Minute,
 		}},
 		"means nothing once the message is taken": {202, time.Minute, Outcome{Answer: Taken}},
 		"means nothing once the receiver is gone": {410, time.Minute, Outcome{
-			Answer: Gone, Failure: "the receiver answers with status 410",
+			Answer: Gone, Failure: "the receiver responded with HTTP status 410",
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -97,7 +97,7 @@ func TestARenamedAnnotationReplacesTheUsualOne(t *testing.T) {
 func TestWarningsGoByTheNamesOfEachPolicy(t *testing.T) {
 	w := annotated(annotations{reloader.Auto: "true", "x.io/search": "yes", "x.io/pause": "5m", reloader.SecretAuto: "on"})
 	said := strings.Join(policy.Misread([]policy.Policy{renaming}, w), "\n")
-	for _, want := range []string{"write x.io/auto", `x.io/search: "yes"`, "x.io/pause: not honoured"} {
+	for _, want := range []string{"write x.io/auto", `x.io/search: "yes"`, "x.io/pause: KICK ignores"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q lacks %q", said, want)
 		}
@@ -116,9 +116,9 @@ func TestBadSettingsForReloaderAreRefusedAndSelectNothing(t *testing.T) {
 		"without Reloader in spec.discovery.honor":                      {Reloader: &v1alpha1.ReloaderSettings{AutoReloadAll: true}},
 		"did you mean " + reloader.Auto:                                 with(renames{"reloader.stakater.com/atuo": "x.io/auto"}),
 		"did you mean " + reloader.Search:                               with(renames{"search": "x.io/search"}),
-		"write the usual name first":                                    with(renames{"x.io/auto": v1alpha1.AnnotationName(reloader.Auto)}),
+		"write Reloader's default name as the key":                      with(renames{"x.io/auto": v1alpha1.AnnotationName(reloader.Auto)}),
 		`annotations[` + reloader.Auto + `]: Invalid value: "x.io/a b"`: with(renames{reloader.Auto: "x.io/a b"}),
-		`"": is not an annotation name`:                                          with(renames{reloader.Auto: ""}),
+		`"": is not a valid annotation name`:                            with(renames{reloader.Auto: ""}),
 	} {
 		parsed, faults := policy.Parse(&v1alpha1.KickPolicy{Spec: v1alpha1.KickPolicySpec{Discovery: discovery}})
 		if len(faults) != 1 || !strings.Contains(faults[0].Error(), want) || parsed.SelectsWorkload(annotated(nil)) {

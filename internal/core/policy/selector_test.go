@@ -41,7 +41,7 @@ func TestThousandsOfFaultsMakeAShortMessage(t *testing.T) {
 		MatchLabels:      map[string]string{strings.Repeat("k", 100000): ""},
 		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "a", Operator: "In", Values: strings.Split(strings.Repeat("a b,", 5000), ",")}},
 	}, nil)
-	if message := Brief(faults).ToAggregate().Error(); len(message) > 20000 || !strings.Contains(message, "has 4961 more faults") {
+	if message := Brief(faults).ToAggregate().Error(); len(message) > 20000 || !strings.Contains(message, "has 4961 more errors") {
 		t.Errorf("%d bytes, ending in %s", len(message), message[len(message)-100:])
 	}
 }

@@ -69,9 +69,9 @@ func TestAFreezeLastsToTheEndOfThoseThatAdjoinIt(t *testing.T) {
 // Without its last Allow window a schedule is always open.
 func TestNobodyIsToldToRemoveTheLastAllowWindow(t *testing.T) {
 	once, end := v1alpha1.Window{Kind: v1alpha1.WindowAllow, Until: "2026-12-20"}, in(t, "2026-12-21 00:00 +0000")
-	const over = "the Allow window until the end of 2026-12-20 (UTC) is over; "
+	const over = "the Allow window until the end of 2026-12-20 (UTC) has ended; "
 	got := [][]string{parse(t, once).Over(end.Add(-time.Second)), parse(t, once).Over(end), parse(t, allow("@daily", "1h", ""), once).Over(end)}
-	want := [][]string{nil, {"spec.schedule.windows[0]: " + over + "restarts wait until you add another"}, {"spec.schedule.windows[1]: " + over + "remove it"}}
+	want := [][]string{nil, {"spec.schedule.windows[0]: " + over + "restarts wait until you add another Allow window"}, {"spec.schedule.windows[1]: " + over + "you can remove it"}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}

@@ -32,15 +32,15 @@ func TestAWorkloadSelectorThatMissesIsExplained(t *testing.T) {
 		candidates   all
 		reason, says string
 	}{
-		"a match":                    {"app=web", all{web, rich}, v1alpha1.ReasonMatched, "selects workloads"},
+		"a match":                    {"app=web", all{web, rich}, v1alpha1.ReasonMatched, "selects at least one workload"},
 		"no workloads":               {"app=web", nil, v1alpha1.ReasonNoWorkloads, "no Deployment"},
 		"a typo":                     {"app=wbe", all{web, web}, v1alpha1.ReasonNothingSelected, "app=wbe selects no workload; labels that exist there: app=web"},
 		"the closest label is first": {"teir=frontend", all{rich}, v1alpha1.ReasonNothingSelected, "there: tier=frontend, "},
 		"many labels":                {"x=y", all{rich}, v1alpha1.ReasonNothingSelected, " and others"},
 		"no labels":                  {"app=db", all{bare}, v1alpha1.ReasonNothingSelected, "there: none"},
-		"labels of Pods":             {"app=web", all{out, bare}, v1alpha1.ReasonNothingSelected, "the Pods of Deployment bare (and 1 more)"},
-		"labels of some Pods":        {"app=web", all{web, bare}, v1alpha1.ReasonPodLabelsOnly, "misses workloads: it matches the Pods of Deployment bare,"},
-		"a workload that opts out":   {"kick notin (off)", all{web, out}, v1alpha1.ReasonMatched, "selects workloads"},
+		"labels of Pods":             {"app=web", all{out, bare}, v1alpha1.ReasonNothingSelected, "the Pod labels of Deployment bare (and 1 more)"},
+		"labels of some Pods":        {"app=web", all{web, bare}, v1alpha1.ReasonPodLabelsOnly, "misses workloads: it matches the Pod labels of Deployment bare,"},
+		"a workload that opts out":   {"kick notin (off)", all{web, out}, v1alpha1.ReasonMatched, "selects at least one workload"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := selection.OfWorkloads(selector(t, tc.selector), tc.candidates); got.Reason != tc.reason || !strings.Contains(got.Message, tc.says) {
