@@ -17,10 +17,10 @@ import (
 // paging makes informers list in pages, and transform each page before they read the next. Where the API server cannot stream a list,
 // client-go would decode all objects first. Each informer needs a transform that returns a runtime.Object and accepts its own result.
 func paging(next workload.NewInformer) workload.NewInformer {
-	return func(whole cache.ListerWatcher, example runtime.Object, resync time.Duration, indexers cache.Indexers) cache.SharedIndexInformer {
+	return func(whole cache.ListerWatcher, example runtime.Object, resync time.Duration, indexes cache.Indexers) cache.SharedIndexInformer {
 		i := &pagedInformer{whole: cache.ToListerWatcherWithContext(whole)}
 		paged := &cache.ListWatch{ListWithContextFunc: i.list, WatchFuncWithContext: i.whole.WatchWithContext}
-		i.SharedIndexInformer = next(paged, example, resync, indexers)
+		i.SharedIndexInformer = next(paged, example, resync, indexes)
 		return i
 	}
 }
@@ -49,8 +49,8 @@ func (i *pagedInformer) page(ctx context.Context, options metav1.ListOptions) (r
 	if err != nil {
 		return nil, err
 	}
-	position := list.(metav1.ListInterface)
-	page := &internalversion.List{ListMeta: metav1.ListMeta{ResourceVersion: position.GetResourceVersion(), Continue: position.GetContinue()}}
+	at := list.(metav1.ListInterface)
+	page := &internalversion.List{ListMeta: metav1.ListMeta{ResourceVersion: at.GetResourceVersion(), Continue: at.GetContinue()}}
 	return page, meta.EachListItemWithAlloc(list, func(object runtime.Object) error {
 		kept, err := i.transform(object)
 		if err == nil {
