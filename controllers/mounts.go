@@ -12,7 +12,8 @@ import (
 func (c *Controllers) wakeMounting(ctx context.Context, namespace, class string) {
 	workloads, err := c.restarts.Gatherer.Scopes.Workloads.InNamespace(ctx, namespace)
 	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "cannot find the workloads that mount a SecretProviderClass", "namespace", namespace, "class", class)
+		ctrl.LoggerFrom(ctx).Error(err, "cannot find the workloads that mount a SecretProviderClass",
+			"namespace", namespace, "class", class)
 	}
 	for _, w := range workloads {
 		classes := w.Classes()

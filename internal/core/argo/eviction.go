@@ -62,8 +62,8 @@ func (e *Eviction) byTightBudget() string {
 	for _, budget := range e.Budgets {
 		selected := func(pod *corev1.Pod) bool { return budget.Selector.Matches(labels.Set(pod.Labels)) }
 		if budget.Tight() && slices.ContainsFunc(staying(e.Pods), selected) {
-			return fmt.Sprintf("the PodDisruptionBudget %s allows no disruptions even when all Pods are ready, so Argo Rollouts cannot evict "+
-				"any; relax the budget or add a replica",
+			return fmt.Sprintf("the PodDisruptionBudget %s allows no disruptions even when all Pods are ready, so Argo Rollouts cannot "+
+				"evict any; relax the budget or add a replica",
 				budget.Name)
 		}
 	}
@@ -102,7 +102,8 @@ func (e *Eviction) Downtime() string {
 		switch allowance := e.Rollout.allowance(); {
 		case group.pods == 0 || group.pods > allowance:
 		case group.pods == 1:
-			return fmt.Sprintf("a restart would cause downtime: %s has one Pod, which Argo Rollouts evicts before it starts another", group.name)
+			return fmt.Sprintf("a restart would cause downtime: %s has one Pod, which Argo Rollouts evicts before it starts another",
+				group.name)
 		default:
 			return fmt.Sprintf("a restart would cause downtime: %s has %d Pods, and maxUnavailable lets Argo Rollouts evict %d at a time",
 				group.name, group.pods, allowance)

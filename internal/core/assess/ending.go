@@ -121,8 +121,8 @@ func (a Assessment) claim() string {
 		which += " except on nodes that are not ready (" + words.Some(nodes) + ")"
 	}
 	if pods := a.Except.Overdue; len(pods) > 0 {
-		overdue = ", except for " + strings.Join(pods, ", ") + ": the termination grace period is over, but the node has not confirmed the " +
-			"shutdown, so the old value may still be in use"
+		overdue = ", except for " + strings.Join(pods, ", ") + ": the termination grace period is over, but the node has not confirmed " +
+			"the shutdown, so the old value may still be in use"
 	}
 	return fmt.Sprintf(endings[a.Ending].claim, which) + a.asFetched() + overdue
 }

@@ -139,9 +139,11 @@ func templateUse(s *subject) string {
 	}
 	switch advice := ownPodsAdvice(s.facts.Namespace, s.facts.Name, staleOwnPods(s)); {
 	case advice != "":
-		return fmt.Sprintf("a restart would start a release of the Rollout %s, so %s", cmp.Or(user.Name, "that uses this Pod template"), advice)
+		return fmt.Sprintf("a restart would start a release of the Rollout %s, so %s",
+			cmp.Or(user.Name, "that uses this Pod template"), advice)
 	case user.Name == "":
-		return "another workload used this Pod template at the last check, and the permission to list rollouts.argoproj.io is missing" + never
+		return "another workload used this Pod template at the last check, and the permission to list rollouts.argoproj.io is " +
+			"missing" + never
 	case user.Managed:
 		return fmt.Sprintf("%s%s; see kubectl kick explain -n %s %s", said, never, s.facts.Namespace, user.ID)
 	default:

@@ -52,7 +52,8 @@ func (r Review) verdictWithoutStalePods(excluded []deps.Source) Verdict {
 	case len(r.Leaving.Pods) > 0:
 		return Verdict{OutcomeStale, staying + "old Pods are still shutting down: " + strings.Join(r.Leaving.Pods, ", ")}
 	case len(r.Except.Overdue) > 0:
-		return Verdict{OutcomeStale, staying + "KICK cannot verify that these old Pods have stopped: " + strings.Join(r.Except.Overdue, ", ")}
+		return Verdict{OutcomeStale,
+			staying + "KICK cannot verify that these old Pods have stopped: " + strings.Join(r.Except.Overdue, ", ")}
 	case len(r.Changes) == 0 && len(r.Except.Unreadable) == 0:
 		return Verdict{OutcomeFresh, r.Sentence()}
 	case r.Except.Any():

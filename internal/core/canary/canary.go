@@ -221,7 +221,8 @@ func (v *Verdict) Failed() bool { return len(v.Awaited) > 0 && v.Awaited[0].Stat
 func (v *Verdict) Role() string {
 	for _, lead := range v.Leads {
 		if lead.Followers > 0 || lead.SharedBy != "" {
-			return fmt.Sprintf("restarts first, as the canary for the change to %s %s, because %s", lead.Source.Kind, lead.Source.Name, lead.Why)
+			return fmt.Sprintf("restarts first, as the canary for the change to %s %s, because %s",
+				lead.Source.Kind, lead.Source.Name, lead.Why)
 		}
 	}
 	return ""

@@ -186,8 +186,8 @@ func (m mount) mismatch(held []uint64) string {
 	case m.status.Versions != held[0]:
 		return "their SecretProviderClassPodStatuses show different versions; run kubectl kick restart to replace the Pods"
 	case !started.IsZero() && m.status.CreatedAt.After(started):
-		return "the SecretProviderClassPodStatus of the Pod " + m.Name + " is newer than the Pod's container, so it does not show what the " +
-			"container read; run kubectl kick restart to replace the Pod"
+		return "the SecretProviderClassPodStatus of the Pod " + m.Name + " is newer than the Pod's container, so it does not show what " +
+			"the container read; run kubectl kick restart to replace the Pod"
 	default:
 		return ""
 	}

@@ -42,8 +42,9 @@ func canaries(input Input) *Block {
 			"copy has changed since then, so update this copy too", source, name)
 	case verdict.Failed():
 		block.Wait = stored.CanaryFailed
-		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, so this restart is blocked; fix %[2]s, fix the canary, or let "+
-			"all workloads that wait for the canary restart anyway: kubectl kick proceed -n %[3]s %[4]s", name, source, input.Namespace, proceed)
+		block.Message = fmt.Sprintf("%[1]s failed after the change to %[2]s, so this restart is blocked; fix %[2]s, fix the canary, or "+
+			"let all workloads that wait for the canary restart anyway: kubectl kick proceed -n %[3]s %[4]s",
+			name, source, input.Namespace, proceed)
 		if input.Scope.ClusterAsksForCanaries() {
 			block.Message += " --override"
 		}

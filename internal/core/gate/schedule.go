@@ -18,8 +18,9 @@ func outsideSchedule(input Input) *Block {
 	for _, p := range input.Scope.Policies {
 		if p.Schedule.Invalid() {
 			return &Block{
-				Wait:    stored.ScheduleInvalid,
-				Message: fmt.Sprintf("the schedule of policy %s is invalid and blocks all restarts; see the policy's status for the error", p.Name),
+				Wait: stored.ScheduleInvalid,
+				Message: fmt.Sprintf("the schedule of policy %s is invalid and blocks all restarts; see the policy's status for the error",
+					p.Name),
 			}
 		}
 		schedules = append(schedules, p.Schedule)

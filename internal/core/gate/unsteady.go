@@ -65,12 +65,12 @@ func Reverted(secret deps.Source, revert observation.Revert) *Block {
 	switch until := revert.At.Add(observation.Resync); {
 	case revert.Alternating:
 		return timed(stored.PodsDisagree, until, fmt.Sprintf("the Secret %s keeps alternating between values, because the Pods that mount "+
-			"its SecretProviderClass have different versions and the Secrets Store CSI driver syncs the Secret from each Pod; KICK does not "+
-			"restart for this Secret until one value has lasted %s; restart the workloads with the oldest of those Pods, or enable rotation "+
-			"in the driver", secret.Name, observation.Resync))
+			"its SecretProviderClass have different versions and the Secrets Store CSI driver syncs the Secret from each Pod; KICK does "+
+			"not restart for this Secret until one value has lasted %s; restart the workloads with the oldest of those Pods, or enable "+
+			"rotation in the driver", secret.Name, observation.Resync))
 	case revert.Older:
-		return timed(stored.QuietPeriod, until, fmt.Sprintf("the Secret %s is back at an earlier value, which the Secrets Store CSI driver "+
-			"may have synced from a Pod that has not rotated yet; KICK restarts the workload if this value lasts %s",
+		return timed(stored.QuietPeriod, until, fmt.Sprintf("the Secret %s is back at an earlier value, which the Secrets Store CSI "+
+			"driver may have synced from a Pod that has not rotated yet; KICK restarts the workload if this value lasts %s",
 			secret.Name, observation.Resync))
 	default:
 		return nil

@@ -91,8 +91,8 @@ func (a *Application) difference(w Workload) string {
 	if listed := a.listed(w.ID()); listed != nil && listed.Status == statusSynced {
 		text.WriteString("; the workload itself is Synced")
 	} else if listed != nil && a.Sync.Attempt == "Succeeded" {
-		text.WriteString("; the workload differs although this revision was synced, and kubectl kick doctor shows whether the restartedAt " +
-			"annotation is the cause")
+		text.WriteString("; the workload differs although this revision was synced, and kubectl kick doctor shows whether the " +
+			"restartedAt annotation is the cause")
 	}
 	switch {
 	case a.Sync.RolledBack && !a.AutoSync:

@@ -51,8 +51,8 @@ func (r Release) Hold(q Question) *Hold {
 	if last := len(r.Revisions) - 1; r.running(last, q) && !r.applied(last) {
 		end := r.Newest().WrittenAt.Add(q.Deadline)
 		return &Hold{stored.HelmInProgress, fmt.Sprintf(
-			"Helm is %s the release %s (revision %d) and has not applied its manifests yet, so the restart waits; if Helm hangs, KICK treats "+
-				"the revision as failed at %s",
+			"Helm is %s the release %s (revision %d) and has not applied its manifests yet, so the restart waits; if Helm hangs, KICK "+
+				"treats the revision as failed at %s",
 			activities[r.Newest().Status], r.ID, r.Newest().Number, end.UTC().Format(time.RFC3339)), end}
 	}
 	for _, source := range q.Brings.Newest() {

@@ -25,8 +25,8 @@ func HeldClaim(deployment *appsv1.Deployment, claims []corev1.PersistentVolumeCl
 		if at < 0 || !single(claims[at].Spec.AccessModes) {
 			continue
 		}
-		return fmt.Sprintf("the PersistentVolumeClaim %s is %s, so a restart can deadlock: a new Pod on another node waits for the volume, "+
-			"while the old Pod keeps it until the new Pod is ready; use the Recreate strategy to avoid that",
+		return fmt.Sprintf("the PersistentVolumeClaim %s is %s, so a restart can deadlock: a new Pod on another node waits for the "+
+			"volume, while the old Pod keeps it until the new Pod is ready; use the Recreate strategy to avoid that",
 			mounted.ClaimName, claims[at].Spec.AccessModes[0])
 	}
 	return ""

@@ -98,8 +98,8 @@ func (e Evidence) whyQuiet(pod *corev1.Pod) string {
 			return fmt.Sprintf("is waiting for its containers to be created: %s: %s", event.Reason, event.Message)
 		}
 		if claim, other := e.claimedElsewhere(pod); other != nil {
-			return fmt.Sprintf("is waiting for its containers to be created, possibly because Pod %[2]s uses the PersistentVolumeClaim %[1]s "+
-				"on node %[3]s: only one node can mount a ReadWriteOnce volume, so the Recreate strategy would help",
+			return fmt.Sprintf("is waiting for its containers to be created, possibly because Pod %[2]s uses the PersistentVolumeClaim "+
+				"%[1]s on node %[3]s: only one node can mount a ReadWriteOnce volume, so the Recreate strategy would help",
 				claim, other.Name, other.Spec.NodeName)
 		}
 		return "is waiting for its containers to be created"
