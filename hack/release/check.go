@@ -58,7 +58,7 @@ func checkSums(r *release) error {
 		}
 		summed = append(summed, file)
 		if got, err := sumOf(r.path(file)); err != nil || got != want {
-			faults = append(faults, fmt.Errorf("%s: the checksum of %s is %s, not %s: %w", r.checksum, file, got, want, err))
+			faults = append(faults, err, fmt.Errorf("%s: the checksum of %s is %s, not %s", r.checksum, file, got, want))
 		}
 	}
 	slices.Sort(summed)

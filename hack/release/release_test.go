@@ -196,7 +196,7 @@ func TestTheCheckFindsADamagedRelease(t *testing.T) {
 	}{
 		"a byte of the manifest":      {func(t *testing.T) { replace(t, r.manifest, "registry", "registrx") }, "the checksum of install.yaml"},
 		"a sum that is missing":       {func(t *testing.T) { replace(t, r.checksum, "  "+r.manifest, "  "+r.chartArchive) }, "lists"},
-		"another file":                {func(t *testing.T) { write(t, r.path("x"), ""); t.Cleanup(func() { _ = os.Remove(r.path("x")) }) }, "holds"},
+		"another file":                {func(t *testing.T) { write(t, r.path("x"), ""); t.Cleanup(func() { _ = os.Remove(r.path("x")) }) }, "contains"},
 		"the image's version":         {func(t *testing.T) { replace(t, r.manifest, ":v1.2.3", ":v1.2.2") }, "runs image"},
 		"the image's repository":      {func(t *testing.T) { replace(t, r.manifest, "registry/", "other/") }, "runs image"},
 		"an image of another tag":     {func(t *testing.T) { replace(t, r.imageArchive(here), "kick:v1.2.3", "kick:v1.2.2") }, "not found"},
@@ -213,7 +213,7 @@ func TestTheCheckFindsADamagedRelease(t *testing.T) {
 		"an SBOM that is none":        {func(t *testing.T) { replace(t, here.sbom(), "{", "(") }, "invalid character"},
 		"another format":              {func(t *testing.T) { replace(t, here.sbom(), "CycloneDX", "SPDX") }, "not a CycloneDX"},
 		"an SBOM of another version":  {func(t *testing.T) { replace(t, here.sbom(), "v1.2.3", "v1.2.2") }, "describes version"},
-		"a module that is not billed": {func(t *testing.T) { replace(t, here.sbom(), "./part", "./other") }, "says"},
+		"a module that is not billed": {func(t *testing.T) { replace(t, here.sbom(), "./part", "./other") }, "lists version"},
 		"a chart of another version": {func(t *testing.T) {
 			t.Cleanup(func() { writeArchive(t, r.path(r.chartArchive), "version: 1.2.3\nappVersion: v1.2.3\n") })
 			writeArchive(t, r.path(r.chartArchive), "version: 1.2.3\nappVersion: v1.2.2\n")
