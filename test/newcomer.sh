@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Plays a newcomer on a real node (test/testbed/README.md): clones the last commit, and types the commands of the pages.
 #
-# The first round follows the README and the quickstart in the checkout, without cert-manager. The second round has a new cluster with
-# cert-manager. It installs the packaged chart and follows the quickstart outside the checkout.
+# The first round follows the README, the quickstart and the rotation in the checkout, without cert-manager. The second round has a new
+# cluster with cert-manager. It installs the packaged chart and follows the quickstart outside the checkout.
 # The script supplies what the pages leave to the reader: a cluster, kubectl, Helm, and a registry in place of registry.example.com.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -68,19 +68,47 @@ enter() {
 
 follow() { enter "$(commands "$@")"; }
 
-# see repeats the command of a sample until it prints the sample's last line. Blanks and the columns from "…" on do not count.
-see() {
-  local shown command want got deadline=$((SECONDS + 180))
-  shown=$(sample "$@")
-  command=$(head -n 1 <<<"$shown")
-  want=$(sed 1d <<<"$shown" | tail -n 1 | sed 's/ *….*//' | tr -s ' ')
-  [ -n "$want" ] || fail "$1 has no sample under \"$2\""
+# masked hides what differs between two runs: timestamps, durations, the endings of Pod names, and the widths of columns.
+masked() {
+  sed -E 's/[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+(Z|[+-][0-9:]+)/TIME/g; s/\b([0-9]+[hms])+\b/AGE/g
+    s/(-[b-df-hj-np-tv-z0-9]{8,10})?-[b-df-hj-np-tv-z0-9]{5}\b/-POD/g; s/ +/ /g; s/^ //; s/ $//'
+}
+
+# lacking prints the first line of a sample that an output does not have. "…" stands for any text.
+lacking() {
+  local want got pattern
+  while IFS= read -r want; do
+    pattern=$(sed -E 's/[][*?\\()]/\\&/g; s/ ?… ?/*/g' <<<"$want")
+    while IFS= read -r got; do
+      # shellcheck disable=SC2053
+      [[ $got != $pattern ]] || continue 2
+    done < <(masked <<<"$2")
+    echo "$want"
+    return
+  done < <(masked <<<"$1")
+}
+
+# shows repeats the command of a sample until the command succeeds and prints every line of the sample.
+shows() {
+  local command=${1%%$'\n'*} want=${1#*$'\n'} got deadline=$((SECONDS + 180))
+  [ "$command" != "$1" ] || fail "a page has no sample where this script expects one"
   printf '\n$ %s\n' "$command"
-  until got=$(eval "$command" 2>&1) && grep -qF -- "$want" <<<"$(tr -s ' ' <<<"$got")"; do
-    [ "$SECONDS" -lt "$deadline" ] || fail "the output is \"$got\", but $1 shows \"$want\""
+  until got=$(eval "$command" 2>&1 </dev/null) && [ -z "$(lacking "$want" "$got")" ]; do
+    [ "$SECONDS" -lt "$deadline" ] || fail "$got"$'\n'"the command has failed, or does not print: $(lacking "$want" "$got")"
     sleep 1
   done
   echo "$got"
+}
+
+see() { shows "$(sample "$@")"; }
+
+# replay types all indented commands of a page in their order, and checks its samples.
+replay() {
+  local block
+  while IFS= read -r -d '' block; do
+    if [[ $block == '$ '* ]]; then shows "${block#\$ }"; else enter "$block"; fi
+  done < <(awk '/^```/ { fenced = !fenced } !fenced && sub(/^    /, "") { printf "%s%s", open ? "\n" : "", $0; open = 1; next }
+    open { printf "%c", 0; open = 0 } END { if (open) printf "%c", 0 }' "$checkout/$1")
 }
 
 # new_cluster takes the value of CERT_MANAGER. The node and its registry have never seen KICK.
@@ -128,6 +156,17 @@ first_restart() {
   [ "$revisions" -eq 2 ] || fail "$revisions revisions of web, want 2: one restart"
 }
 
+# rotate follows the example of the concepts, and the page that continues it. Both begin without the namespace.
+rotate() {
+  enter 'kubectl delete namespace shop'
+  manifests docs/concepts.md 'Two Deployments and a policy' >policy.yaml
+  replay docs/concepts.md
+  local revisions
+  revisions=$(kubectl get replicasets -n shop -l app=web -o name | wc -l)
+  [ "$revisions" -eq 2 ] || fail "$revisions revisions of web, want 2: it must not restart with the wrong password"
+  replay docs/rotation.md
+}
+
 # clean_up ends the quickstart, and checks what goes and what stays.
 clean_up() {
   cd "$checkout"
@@ -170,6 +209,8 @@ follow docs/quickstart.md '1. Install'
 pulled
 kubectl get secret kick-webhook-tls -n kick-system
 first_restart
+printf '\n=== docs/concepts.md and docs/rotation.md\n'
+rotate
 update
 # KICK drops the ledger of a deleted namespace, so this comes before the quickstart's own end.
 enter 'make uninstall'

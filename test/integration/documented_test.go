@@ -53,6 +53,7 @@ var _ = Describe("The manifests in the documentation", Ordered, func() {
 	},
 		Entry("of the README", "README.md", 1, NodeTimeout(patience)),
 		Entry("of the quickstart", "docs/quickstart.md", 2, NodeTimeout(patience)),
+		Entry("of the concepts", "docs/concepts.md", 1, NodeTimeout(patience)),
 		Entry("of the cookbook", "docs/cookbook.md", 9, NodeTimeout(patience)),
 		Entry("of the notifications", "docs/notifications.md", 1, NodeTimeout(patience)))
 
