@@ -35,8 +35,8 @@ func (q *Prioritized[K]) AddWithOpts(options priorityqueue.AddOpts, keys ...K) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if options.Priority != nil && *options.Priority == Background {
-		if len(q.waiting) == 0 {
-			q.waiting = sets.New[K]() // A map keeps the size that it once had.
+		if q.waiting == nil {
+			q.waiting = sets.New[K]()
 		}
 		q.waiting.Insert(keys...)
 	}
@@ -50,8 +50,10 @@ func (q *Prioritized[K]) GetWithPriority() (key K, priority int, shutdown bool) 
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.waiting.Has(key) {
-		q.waiting.Delete(key)
 		q.done++
+		if q.waiting.Delete(key).Len() == 0 {
+			q.waiting = nil // A map keeps the size that it once had.
+		}
 	} else if q.overtaken++; q.overtaken%patience == 0 {
 		for starving := range q.waiting {
 			q.Add(starving)

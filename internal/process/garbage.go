@@ -8,7 +8,7 @@ import (
 
 // heapGrowth is by how many percent the heap grows between two collections. The manager idles most of the time and holds its memory all
 // the time, so it spends more CPU time on collections than Go's default of 100 does.
-const heapGrowth = 40
+const heapGrowth = 20
 
 // SaveMemory sets the pace of the garbage collector, unless GOGC does. It also ends the sampling of allocations if no profile is served,
 // because the samples stay for good.
