@@ -29,7 +29,7 @@ const ConditionScopeExclusive = "ScopeExclusive"
 // Reasons of the condition ScopeExclusive.
 const (
 	// ReasonSharedWorkloads (ScopeExclusive): other policies also select some of the workloads. The message names those policies.
-	// Do: Nothing, if the overlap is intended. [All of the policies](concepts.md#several-policies-for-one-workload) have to allow a
+	// Do: Nothing, if the overlap is intended. [All of the policies](policies.md#several-policies-for-one-workload) have to allow a
 	// restart.
 	ReasonSharedWorkloads = "SharedWorkloads"
 	// ReasonNoOverlap (ScopeExclusive): no other policy selects any of the workloads.

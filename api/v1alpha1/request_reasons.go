@@ -101,7 +101,7 @@ const (
 	// Ends: When you change the Rollout or the policies.
 	// Do: Add replicas, or set `restart.downtime: Accept` in every policy of the workload. An override does not bypass this check.
 	ReasonDowntime = "Downtime"
-	// ReasonDisruptionBudget (WaitingForGate): a [PodDisruptionBudget](concepts.md#disruption-budgets) of the workload allows no
+	// ReasonDisruptionBudget (WaitingForGate): a [PodDisruptionBudget](policies.md#disruption-budgets) of the workload allows no
 	// disruptions, because Pods are missing or not ready.
 	// Ends: When enough of the Pods that the budget selects are ready.
 	// Do: Fix those Pods if they do not recover, or override.
@@ -110,7 +110,7 @@ const (
 	// Ends: When the canary has succeeded or failed.
 	// Do: Wait. If the reason persists, check the KickRequest of the canary, or override.
 	ReasonAwaitingCanary = "AwaitingCanary"
-	// ReasonAwaitingCopy (WaitingForGate): the new content of a [shared source](concepts.md#one-canary-for-copies) has been copied to
+	// ReasonAwaitingCopy (WaitingForGate): the new content of a [shared source](policies.md#one-canary-for-copies) has been copied to
 	// several namespaces, but no running workload in `restart.canaryNamespaces` uses that content yet.
 	// Ends: When a copy in a canary namespace gets the content, or the copy in this namespace changes again.
 	// Do: Wait for the tool that copies the object. Otherwise make sure that a canary namespace has the content and a workload that uses
@@ -186,7 +186,7 @@ const (
 	// Do: Follow the message. For example, delete the Pod that it names.
 	ReasonRolloutBlocked = "RolloutBlocked"
 	// ReasonOwnPodsStale (WaitingForRollout): an Argo Rollout
-	// [refers to this Deployment by `workloadRef`](rollouts.md#templates-that-run-elsewhere), and the Deployment also has stale Pods of its
+	// [refers to this Deployment by `workloadRef`](rollouts.md#referenced-deployments), and the Deployment also has stale Pods of its
 	// own. KICK does not restart the Deployment, because that would start a release of the Rollout.
 	// Ends: When the stale Pods are replaced or removed.
 	// Do: Delete the Pods, or scale the Deployment to zero if the Rollout can handle all traffic.
@@ -256,7 +256,7 @@ const (
 	// covers. This does not mean that the Pods are up to date.
 	// Do: If KICK should manage the workload, check the selectors with `kubectl kick preview`.
 	ReasonNotManaged = "NotManaged"
-	// ReasonTemplateOnly (NoLongerRequired): this workload only [provides the Pod template](rollouts.md#templates-that-run-elsewhere) for
+	// ReasonTemplateOnly (NoLongerRequired): this workload only [provides the Pod template](rollouts.md#referenced-deployments) for
 	// another workload, such as an Argo Rollout or a Flagger primary. KICK does not restart this workload, and does not report whether any
 	// Pods are up to date.
 	// Do: Make sure that a policy selects the workload that the message names.
@@ -277,7 +277,7 @@ const (
 	ReasonRolloutDeadlineExceeded = "RolloutDeadlineExceeded"
 	// ReasonStampRemoved (Failed): a tool or user keeps removing the `restartedAt` annotation from the Pod template. The message names the
 	// field managers that recently updated the workload.
-	// Do: Configure that tool to [keep the annotation](gitops.md#who-reverts-what), then run `kubectl kick restart`.
+	// Do: Configure that tool to [keep the annotation](gitops.md#tools-that-revert-the-restartedat-annotation), then run `kubectl kick restart`.
 	ReasonStampRemoved = "StampRemoved"
 	// ReasonRolledBack (Failed): the workload was rolled back while the restart was in progress. KICK does not restart it again for the
 	// same change.
