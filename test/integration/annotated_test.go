@@ -107,7 +107,7 @@ var _ = Describe("Sources that annotations name", func() {
 		})
 		Expect(shows(ctx, "explain", kubectlName(w), "-n", namespace)).To(And(
 			MatchRegexp(`ConfigMap/mesh .* no .*kick.dev/extra-sources: configmap/mesh`),
-			MatchRegexp(`ConfigMap/kube-root-ca.crt .* no .*kick.dev/extra-sources: configmap/kube-root-ca.crt`)))
+			Not(ContainSubstring("kube-root-ca.crt"))))
 		nextSecond() // Without an open request, a Pod carries a change of its own second.
 		rewrite(ctx, mesh, "2")
 		barrier(ctx, namespace)
@@ -159,7 +159,7 @@ var _ = Describe("Sources that annotations name", func() {
 		Expect(shows(ctx, "explain", "deployment/pattern", "-n", namespace)).To(And(
 			MatchRegexp(`Secret/db .* no .*do not ask for it`), MatchRegexp(`Secret/tls-a .* yes `)))
 		Expect(shows(ctx, "explain", "deployment/deaf", "-n", namespace)).To(MatchRegexp(`Secret/ignored .* no .*excludes or ignores`))
-		Expect(shows(ctx, "explain", "deployment/free", "-n", namespace)).To(ContainSubstring("none of them switches the workload on"))
+		Expect(shows(ctx, "explain", "deployment/free", "-n", namespace)).To(ContainSubstring("no annotation enables this workload"))
 
 		By("changing a source that only a pattern names, and creating another")
 		rewrite(ctx, far, "2")

@@ -37,7 +37,7 @@ func soaks(ctx context.Context, source *corev1.Secret, first client.Object, roll
 		Equal(v1alpha1.ReasonSoaking))
 	name := string(kindOf(first)) + "/" + first.GetName()
 	Expect(shows(ctx, "status", "-n", namespace)).To(ContainSubstring("its new Pods have stayed ready"))
-	Expect(shows(ctx, "explain", name, "-n", namespace)).To(ContainSubstring("Decision: follow the rollout (Executing, Soaking)"))
+	Expect(shows(ctx, "explain", name, "-n", namespace)).To(ContainSubstring("is restarting (Soaking)"))
 	Expect(shows(ctx, "timeline", name, "-n", namespace)).To(ContainSubstring("have to stay ready for 1h"))
 	blocked(ctx, v1alpha1.ReasonAwaitingCanary, follower)
 	restarted(ctx, 0, follower)

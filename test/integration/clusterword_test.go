@@ -81,7 +81,7 @@ var _ = Describe("The word of the cluster", func() {
 		blocked(ctx, v1alpha1.ReasonCanaryFailed, follower)
 		proceed := []string{"proceed", "-n", namespace, "deployment/router", "--override"}
 		_, refusal, _ := kick(ctx, append(member(ctx, namespace, "olga", "cluster-admin"), proceed...)...)
-		Expect(refusal).To(ContainSubstring("only a ClusterRoleBinding gives"))
+		Expect(refusal).To(ContainSubstring("only a ClusterRoleBinding grants"))
 		shows(ctx, proceed...)
 		for _, w := range []client.Object{follower, router} {
 			Eventually(func() []v1alpha1.CanaryPassage { return lastRestart(ctx, w).Proceeded }).WithContext(ctx).Should(

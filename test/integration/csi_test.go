@@ -86,7 +86,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		Expect(causesOf(request)).To(Equal("SecretProviderClass/vault"))
 		text, err := json.Marshal(request)
 		Expect(err).NotTo(HaveOccurred())
-		Expect(string(text) + explanationOf(ctx, web)).To(Not(Or(ContainSubstring("Verdict: Stale"), ContainSubstring("hmac-"))))
+		Expect(string(text) + explanationOf(ctx, web)).To(Not(Or(ContainSubstring("vault: stale"), ContainSubstring("hmac-"))))
 	}, NodeTimeout(patience*3))
 
 	It("takes no other write of a status for a rotation", func(ctx SpecContext) {
@@ -111,7 +111,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		barrier(ctx, namespace)
 		restarted(ctx, 1, db)
 		restarted(ctx, 0, twice, web)
-		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("Verdict: Undecided"), ContainSubstring("its provider reports no versions")))
+		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("cannot be verified"), ContainSubstring("its provider reports no versions")))
 		Expect(complains(ctx, web, "--strict")).To(ContainSubstring("cannot tell whether the SecretProviderClass vault has rotated"))
 		rotate(ctx, "2", twice)
 		succeededTimes(ctx, 1, twice)
@@ -129,7 +129,7 @@ var _ = Describe("The Secrets Store CSI driver", func() {
 		says(ctx, web, v1alpha1.PhaseWaitingForGate, "kubectl kick restart still works")
 		stopped := existingRequest(ctx, web)
 		Expect(meta.IsStatusConditionTrue(stopped.Status.Conditions, v1alpha1.ConditionStalled)).To(BeTrue())
-		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("Verdict: Stale"), ContainSubstring("Decision: wait (WaitingForGate, VersionsKeep")))
+		Expect(explanationOf(ctx, web)).To(And(ContainSubstring("vault: stale"), ContainSubstring("is stalled (VersionsKeep")))
 		Expect(complains(ctx, web, "--timeout", "2s")).To(ContainSubstring("timed out waiting"))
 		restarted(ctx, 2, web)
 		askByHand(ctx, web, false)

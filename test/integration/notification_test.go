@@ -145,7 +145,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Expect(diagnosis).To(ContainSubstring(namespace + "/ops, DeliveryFailing"))
 
 		hook.answers(nil)
-		Expect(shows(ctx, test...)).To(ContainSubstring("the receiver took the test message"))
+		Expect(shows(ctx, test...)).To(ContainSubstring("the receiver accepted the test message"))
 		Expect(hook.tried()).To(HaveLen(2))
 		Expect(hook.got()[0].body).To(HaveKeyWithValue("type", "Test"))
 		Expect(hook.got()[0].header.Get("Authorization")).To(Equal("Bearer " + hookToken))

@@ -213,6 +213,6 @@ var _ = Describe("kubectl kick explain", func() {
 		Expect(complaints).To(ContainSubstring("deployment, statefulset, daemonset or rollout"))
 		_, complaints, err = kick(ctx, "explain", "deployment/gone", "-n", namespace)
 		Expect(err).To(HaveOccurred())
-		Expect(complaints).To(ContainSubstring("deployment/gone is not in namespace " + namespace))
+		Expect(complaints).To(ContainSubstring("deployment/gone was not found in namespace " + namespace))
 	}, NodeTimeout(patience*2))
 })

@@ -31,19 +31,19 @@ var _ = Describe("The restart role", func() {
 		}
 		nextSecond()
 		Expect(shows(ctx, restart("deploy/web", "sts/db", "--wait", "--timeout", patience.String())...)).To(And(
-			MatchRegexp(`deployment/web: asked for a restart .*; it (runs now|has ended)`), Not(ContainSubstring("--override")),
+			MatchRegexp(`deployment/web: restart requested .*; (restarting now|already finished)`), Not(ContainSubstring("--override")),
 			ContainSubstring("deployment/web: Succeeded"), ContainSubstring("statefulset/db: Succeeded")))
 
 		Expect(shows(ctx, restart("deploy", "-l", "app!=web")...)).To(And(
-			MatchRegexp(`deployment/late: .*; it waits \d+h.*`+opens), ContainSubstring("deployment/free: skipped"),
+			MatchRegexp(`deployment/late: .*; blocked for \d+h.*`+opens), ContainSubstring("deployment/free: skipped"),
 			MatchRegexp(`--override .*kick-override`)))
 		out, complaints, err := kick(ctx, restart("deploy", "gone", "free", "late", "--override")...)
 		Expect(err).To(HaveOccurred())
-		Expect(out + complaints).To(And(ContainSubstring("deployment/gone is not in"), ContainSubstring("deployment/free is not managed"),
+		Expect(out + complaints).To(And(ContainSubstring("deployment/gone was not found in"), ContainSubstring("deployment/free is not managed"),
 			ContainSubstring("no right to override"), ContainSubstring("kick-override")))
 
 		Expect(shows(ctx, restart("--all", "--withdraw")...)).To(And(
-			ContainSubstring("deployment/late: withdrew the restart that rosa asked for\n"), ContainSubstring("deployment/web: no restart")))
+			ContainSubstring("deployment/late: withdrew the restart that rosa requested\n"), ContainSubstring("deployment/web: no manual restart")))
 		reasonOf(ctx, v1alpha1.ReasonWithdrawn, late)
 		restarted(ctx, 1, web, db)
 		restarted(ctx, 0, late, free)

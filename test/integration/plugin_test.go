@@ -79,7 +79,7 @@ var _ = Describe("kubectl kick status", func() {
 		Eventually(func() string {
 			_, complaints, _ := kick(ctx, append([]string{"status", "-n", namespace}, viewer...)...)
 			return complaints
-		}).WithContext(ctx).Should(ContainSubstring("Nothing waits"))
+		}).WithContext(ctx).Should(ContainSubstring("no waiting, running or failed restarts"))
 		night, opens := nextNight()
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
 		rewrite(ctx, source, "2")
@@ -136,7 +136,7 @@ var _ = Describe("kubectl kick restart", func() {
 		}
 		nextSecond()
 		Expect(shows(ctx, asked("--reason", "new licence", "--wait", "--timeout", patience.String())...)).To(And(
-			ContainSubstring("asked for a restart"), ContainSubstring("Executing"), ContainSubstring("Succeeded")))
+			ContainSubstring("restart requested"), ContainSubstring("Executing"), ContainSubstring("Succeeded")))
 		live(ctx, w)
 		restarted(ctx, 1, w)
 		found := existingRequest(ctx, w)

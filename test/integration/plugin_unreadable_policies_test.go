@@ -48,12 +48,12 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 			for _, command := range commands {
 				out, complaints, _ := kick(ctx, slices.Concat(command, user)...)
 				Expect(out+complaints).To(And(ContainSubstring(want), ContainSubstring("kick-cluster-view"),
-					Not(MatchRegexp(`not managed|does not manage|no policy selects|none selects|nothing will restart`))), "%v", command)
+					Not(MatchRegexp(`not managed|does not manage|no policy selects|selects this workload|nothing will restart`))), "%v", command)
 			}
 		}
 		expect("may select the workload", []string{"explain", "deploy/free"}, []string{"wait", "deploy/free"})
 		expect("cannot check whether KICK manages it", []string{"restart", "deploy/free"})
-		expect("asked for a restart", []string{"restart", "deploy/web"})
+		expect("restart requested", []string{"restart", "deploy/web"})
 
 		nextSecond()
 		rewrite(ctx, source, "2")
@@ -85,7 +85,7 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, web)
 
 		out, _, _ := kick(ctx, append([]string{"explain", "deploy/web"}, user...)...)
-		Expect(out).To(And(ContainSubstring("Verdict: Undecided"), Not(ContainSubstring("nothing to do"))))
+		Expect(out).To(And(ContainSubstring("cannot be verified"), Not(ContainSubstring("To do:  nothing"))))
 
 		By("a user who may read the ledger and KICK's Deployment")
 		reader := metav1.ObjectMeta{Namespace: kickNamespace, Name: "reader-of-" + namespace}
@@ -98,13 +98,13 @@ var _ = Describe("A user who may not read ClusterKickPolicies", func() {
 		Eventually(func() string {
 			out, _, _ := kick(ctx, append([]string{"explain", "deploy/web"}, user...)...)
 			return out
-		}).WithContext(ctx).Should(And(ContainSubstring("Verdict: Undecided"), Not(ContainSubstring("without the ledger"))))
+		}).WithContext(ctx).Should(And(ContainSubstring("cannot be verified"), Not(ContainSubstring("without the ledger"))))
 		_, complaints, err := kick(ctx, append([]string{"wait", "deploy/web", "--timeout", "3s"}, user...)...)
 		Expect(err).To(HaveOccurred())
 		Expect(complaints).To(ContainSubstring("timed out"))
 
 		change(ctx, wider, func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Schedule = windows() })
 		Expect(shows(ctx, append([]string{"wait", "deploy/web", "--timeout", patience.String()}, user...)...)).To(
-			And(ContainSubstring("have every change"), Not(ContainSubstring("do not count"))))
+			And(ContainSubstring("have every change"), Not(ContainSubstring("does not follow"))))
 	}, NodeTimeout(patience*2))
 })

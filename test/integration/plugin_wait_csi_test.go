@@ -52,7 +52,7 @@ var _ = Describe("kubectl kick wait with the CSI driver", func() {
 
 	It("claims only what the driver has fetched, until --changed-since has a proof", func(ctx SpecContext) {
 		since := thisSecond() // The store changes, and the driver does not poll, or its provider fails.
-		Expect(shows(ctx, strict...)).To(And(ContainSubstring("what the driver last fetched"), Not(ContainSubstring("every change made"))))
+		Expect(shows(ctx, strict...)).To(And(ContainSubstring("the files that the CSI driver last fetched"), Not(ContainSubstring("every change made"))))
 		for _, at := range []string{since, "1h"} {
 			Expect(complains(ctx, web, "--changed-since", at, "--timeout=3s")).To(ContainSubstring("kubectl kick restart deployment/web"))
 		}
@@ -81,7 +81,7 @@ var _ = Describe("kubectl kick wait with the CSI driver", func() {
 		remove(ctx, &pod)
 		startWith(ctx, "2", web)
 		Expect(complains(ctx, web, "--strict")).To(ContainSubstring("different versions"))
-		Expect(explanationOf(ctx, web)).To(ContainSubstring("Verdict: Undecided"))
+		Expect(explanationOf(ctx, web)).To(ContainSubstring("cannot be verified"))
 		restarted(ctx, 0, web)
 	}, NodeTimeout(patience*3))
 })

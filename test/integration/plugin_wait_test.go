@@ -105,7 +105,7 @@ var _ = Describe("kubectl kick wait", func() {
 		rolledOut(ctx, w)
 		Expect(complains(ctx, w)).To(ContainSubstring("deployment/web is not managed"))
 		adopted(ctx, namespace)
-		Expect(complains(ctx, deployment(namespace, "gone"))).To(ContainSubstring("deployment/gone is not in namespace"))
+		Expect(complains(ctx, deployment(namespace, "gone"))).To(ContainSubstring("deployment/gone was not found in namespace"))
 		Expect(complains(ctx, w, member(ctx, namespace, "victor", "view")...)).To(ContainSubstring("is forbidden"))
 
 		night, opens := nextNight()

@@ -176,7 +176,7 @@ func itSparesTheDeploymentOfARollout() {
 		Expect(complains(ctx, r.Rollout, "--strict")).To(remedy)
 		Expect(complains(ctx, d)).To(remedy)
 		Expect(explanationOf(ctx, r.Rollout)).To(remedy)
-		Expect(explanationOf(ctx, d)).To(And(remedy, ContainSubstring("Verdict: Stale")))
+		Expect(explanationOf(ctx, d)).To(And(remedy, ContainSubstring("is stalled (OwnPodsStale)")))
 		Expect(shows(ctx, "status", "-n", namespace)).To(ContainSubstring(v1alpha1.ReasonOwnPodsStale))
 
 		change(ctx, d, func(d *appsv1.Deployment) { d.Spec.Replicas = new(int32(0)) })

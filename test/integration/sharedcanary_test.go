@@ -228,7 +228,7 @@ var _ = Describe("A canary for copies", func() {
 		fails("bad")
 		Expect(refusalOf(ctx, follower.command("proceed"))).To(ContainSubstring("add --override"))
 		asTenant := follower.command("proceed", append(member(ctx, follower.namespace, "theo", "cluster-admin"), "--override")...)
-		Expect(refusalOf(ctx, asTenant)).To(And(ContainSubstring("whose requests you cannot see"), Not(ContainSubstring(first.namespace))))
+		Expect(refusalOf(ctx, asTenant)).To(And(ContainSubstring("whose KickRequests you cannot read"), Not(ContainSubstring(first.namespace))))
 
 		By("the tenant comes to see the canary, and still may not override there")
 		member(ctx, first.namespace, "theo", "edit")

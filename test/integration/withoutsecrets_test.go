@@ -64,7 +64,7 @@ var _ = Describe("KICK without Secrets", func() {
 			Expect(shows(ctx, append([]string{"wait", "deployment/only", "--timeout", patience.String()}, in...)...)).To(
 				And(ContainSubstring("cannot verify Secret/db"), Not(ContainSubstring("have every change"))))
 			Expect(shows(ctx, append([]string{"explain", "deployment/only"}, in...)...)).To(
-				And(ContainSubstring("Undecided"), ContainSubstring("cannot verify Secret/db")))
+				And(ContainSubstring("cannot be verified"), ContainSubstring("cannot verify Secret/db")))
 			out, remarks, err := kick(ctx, append([]string{"status"}, in...)...)
 			Expect(out+remarks, err).To(ContainSubstring(notFollowed))
 		}

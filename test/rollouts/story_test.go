@@ -197,6 +197,6 @@ func (s *story) waitFails(workload string) (complaint string) {
 		complaint, err = s.kick("wait", workload, "--timeout=5s")
 		s.Expect(err).To(HaveOccurred(), complaint)
 		return complaint
-	}).ShouldNot(ContainSubstring("before anything was known"))
+	}).ShouldNot(ContainSubstring("before the first check finished"))
 	return complaint
 }
