@@ -146,9 +146,9 @@ var _ = Describe("KICK's service account", func() {
 
 	It("is checked by the doctor, if the user may impersonate it", func(ctx SpecContext) {
 		out, _, _ := kick(ctx, "doctor")
-		Expect(out).To(MatchRegexp(`ok +Account +KICK's service account cannot change a workload's Pod spec, or create arbitrary Secrets`))
+		Expect(out).To(MatchRegexp(`ok +Service account +as intended, KICK's service account cannot change a workload's Pod spec, or create arbitrary Secrets`))
 		out, _, _ = kick(ctx, append(member(ctx, kickNamespace, "vera", "view"), "doctor")...)
-		Expect(out).To(MatchRegexp(`not seen +Account .* you may not impersonate ` + kickUser))
+		Expect(out).To(MatchRegexp(`skipped +Service account .* you may not impersonate ` + kickUser))
 	}, NodeTimeout(patience))
 
 	It("cannot restart a workload that an injector edits, and the request names the value that allows it", func(ctx SpecContext) {
@@ -173,7 +173,7 @@ var _ = Describe("KICK's service account", func() {
 		}, NodeTimeout(patience))
 		Eventually(restart).WithContext(ctx).Should(Succeed())
 		out, _, _ := kick(ctx, "doctor")
-		Expect(out).To(MatchRegexp(`WARNING +Account +KICK's service account can change a workload's Pod spec`))
+		Expect(out).To(MatchRegexp(`WARNING +Service account +KICK's service account can change a workload's Pod spec`))
 		Expect(k8s.Delete(ctx, w)).To(Succeed()) // Otherwise its request stays stalled until KICK's next try.
 	}, NodeTimeout(patience*2))
 })

@@ -105,14 +105,14 @@ func withoutCertManager() {
 		shows(ctx, "wait", "deployment/web", "-n", namespace)
 		restarted(ctx, 1, w)
 		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace)).NotTo(ContainSubstring(kickNamespace))
-		Expect(shows(ctx, "doctor")).To(And(ContainSubstring("renews its certificate itself, in the Secret "+home),
-			ContainSubstring("or rewrite its webhooks (refused in a dry run)")))
+		Expect(shows(ctx, "doctor")).To(And(ContainSubstring("renews its own webhook certificate, in the Secret "+home),
+			ContainSubstring("or rewrite KICK's webhook configuration (tested with a dry run)")))
 
 		kubectl(ctx, "delete", "clusterrolebinding", "kick-certificate")
 		Eventually(func() string {
 			out, _, _ := kick(ctx, "doctor")
 			return out
-		}).WithContext(ctx).Should(ContainSubstring("KICK cannot renew its certificate"))
+		}).WithContext(ctx).Should(ContainSubstring("KICK cannot renew its webhook certificate"))
 	}, NodeTimeout(patience*4))
 
 	It("without cert-manager renews and repairs its certificate, and keeps it in an upgrade", longStory, func(ctx SpecContext) {
@@ -150,7 +150,7 @@ func withoutCertManager() {
 		Expect(trustedCAs(ctx)).To(Equal(trusted))
 		Eventually(func(g Gomega) {
 			out, _, _ := kick(ctx, "doctor", "-n", namespace)
-			g.Expect(out).To(And(ContainSubstring("permissions it needs"), ContainSubstring("gets answers")))
+			g.Expect(out).To(And(ContainSubstring("permissions it needs"), ContainSubstring("reaches the webhooks")))
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(patience*5))
 }

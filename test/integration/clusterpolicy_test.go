@@ -104,7 +104,7 @@ var _ = Describe("A ClusterKickPolicy", func() {
 		restarted(ctx, 1, w)
 		Expect(shows(ctx, "preview", "-f", manifest(overAll("all", managing)))).To(And(ContainSubstring(namespace.Name), ContainSubstring("web")))
 		examined, _, _ := kick(ctx, "doctor")
-		Expect(examined).To(ContainSubstring("ClusterKickPolicies among them: 1"))
+		Expect(examined).To(ContainSubstring("including 1 ClusterKickPolicy"))
 
 		change(ctx, p, func(p *v1alpha1.ClusterKickPolicy) { p.Spec.Suspend = true })
 		Eventually(func() int64 { refresh(ctx, p); return p.Status.ObservedGeneration }).WithContext(ctx).Should(Equal(p.Generation))

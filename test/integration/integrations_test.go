@@ -44,7 +44,7 @@ var _ = Describe("A policy that asks for Rollouts", func() {
 		integrated(ctx, policy, v1alpha1.ReasonRightsMissing, "argoRollouts.enabled")
 		findings, _, err := kick(ctx, "doctor")
 		Expect(err).To(HaveOccurred())
-		Expect(findings).To(And(ContainSubstring("may not patch rollouts.argoproj.io"), ContainSubstring("argoRollouts.enabled")))
+		Expect(findings).To(And(ContainSubstring("permission to patch rollouts.argoproj.io"), ContainSubstring("argoRollouts.enabled")))
 		barrier(ctx, namespace)
 
 		configureKick(ctx, "argoRollouts.enabled=true")

@@ -133,7 +133,7 @@ var _ = Describe("kubectl kick scan", func() {
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 		Expect(shows(ctx, "scan", "-n", namespace)).To(And(
 			MatchRegexp(`secret/db +changed \S+ ago +deployment/web +1/1 +old +KICK \(OutsideSchedule\)`),
-			ContainSubstring(`"changed" is exact`), ContainSubstring("Next: kubectl kick wait secret/db")))
+			ContainSubstring(`"changed" time is exact`), ContainSubstring("Next: kubectl kick wait secret/db")))
 	}, NodeTimeout(patience))
 
 	It("names every running Pod with its owner, and tells a viewer what is not seen", func(ctx SpecContext) {
@@ -254,10 +254,10 @@ var _ = Describe("kubectl kick wait for a source", func() {
 
 		wait := []string{"wait", "secret/db", "-n", namespace, "--timeout"}
 		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(And(
-			ContainSubstring("2 of 3 Pods"), MatchRegexp(`job/export: old.*nothing will restart it`),
-			MatchRegexp(`deployment/legacy: perhaps old.*nothing will restart it.*kubectl rollout restart deployment/legacy`)))
+			ContainSubstring("2 of 3 Pods"), MatchRegexp(`job/export has the old value.*nothing will restart it`),
+			MatchRegexp(`deployment/legacy may have the old value.*nothing will restart it.*kubectl rollout restart deployment/legacy`)))
 		Expect(refuses(ctx, append(append(wait, patience.String()), member(ctx, namespace, "ci", "kick-restart")...)...)).To(And(
-			ContainSubstring("cannot check"), ContainSubstring("Secrets: you may not")))
+			ContainSubstring("cannot check"), ContainSubstring("Secrets: you do not have permission")))
 
 		Expect(k8s.Delete(ctx, export, client.PropagationPolicy(metav1.DeletePropagationBackground))).To(Succeed())
 		deletePods(ctx, legacy)
@@ -278,7 +278,7 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		Eventually(func() corev1.PodPhase { refresh(ctx, bare); return bare.Status.Phase }).WithContext(ctx).Should(Equal(corev1.PodRunning))
 		nextSecond()
 		setKey(ctx, source, "former", nil)
-		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(ContainSubstring("pod/bare: old"))
+		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(ContainSubstring("pod/bare has the old value"))
 		Eventually(func() map[string]scan.State { return scanned(ctx, append(editor, "scan", "-n", namespace)...) }).
 			WithContext(ctx).Should(HaveKeyWithValue("secret/db pod/bare", scan.Old))
 	}, NodeTimeout(patience*2))

@@ -178,7 +178,7 @@ var _ = Describe("kubectl kick restart", func() {
 			Expect(err).NotTo(HaveOccurred())
 		}
 		Expect(shows(ctx, append([]string{"calendar", "everything", "-n", namespace, "--days", "3"}, editor...)...)).To(And(
-			ContainSubstring("Openings"), ContainSubstring("█")))
+			ContainSubstring("Restarts may run"), ContainSubstring("█")))
 	}, NodeTimeout(patience*3))
 
 	It("refuses an unmanaged workload", func(ctx SpecContext) {
@@ -208,8 +208,8 @@ var _ = Describe("kubectl kick preview", func() {
 		var opens string
 		plan.Spec.Schedule, opens = nextNight()
 		out := shows(ctx, "preview", "-f", manifest(plan))
-		Expect(out).To(And(ContainSubstring("would be new"), ContainSubstring("opens "+opens),
-			ContainSubstring("Workloads it would manage: 2"),
+		Expect(out).To(And(ContainSubstring("would be created"), ContainSubstring("opens "+opens),
+			ContainSubstring("Workloads that the policy would manage: 2"),
 			MatchRegexp(`deployment/stale +Stale +wait: OutsideSchedule +- +Secret/stale`),
 			MatchRegexp(`deployment/fresh +Fresh +nothing +fresh +Secret/fresh`),
 			ContainSubstring("KickPolicy fresh selects Deployment fresh, too")))
@@ -265,7 +265,7 @@ var _ = Describe("kubectl kick doctor", func() {
 		Eventually(func(g Gomega) {
 			out, complaints, err := kick(ctx, "doctor")
 			g.Expect(err).NotTo(HaveOccurred(), "%s%s", out, complaints)
-			g.Expect(out).To(And(ContainSubstring("0 problems"), ContainSubstring("leads"), ContainSubstring("refused an invalid policy")))
+			g.Expect(out).To(And(ContainSubstring("0 problems"), ContainSubstring("is the leader"), ContainSubstring("KickPolicy was rejected")))
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(patience))
 
@@ -274,9 +274,9 @@ var _ = Describe("kubectl kick doctor", func() {
 			Eventually(func(g Gomega) {
 				out, _, err := kick(ctx, "doctor")
 				g.Expect(err).To(HaveOccurred(), "a problem is an exit code")
-				g.Expect(out).To(And(MatchRegexp(`PROBLEM +Webhooks +guard.kick.dev is not registered`),
-					ContainSubstring("helm upgrade --install kick"),
-					ContainSubstring("it asks no webhook")))
+				g.Expect(out).To(And(MatchRegexp(`PROBLEM +Webhooks +the webhook guard.kick.dev is not registered`),
+					ContainSubstring("run helm upgrade with your current chart"),
+					ContainSubstring("does not call KICK's policy webhook")))
 			}).WithContext(ctx).Should(Succeed())
 		})
 	}, NodeTimeout(patience))
@@ -298,8 +298,8 @@ var _ = Describe("kubectl kick doctor", func() {
 		Eventually(func(g Gomega) {
 			out, _, err := kick(ctx, "doctor")
 			g.Expect(err).To(HaveOccurred())
-			g.Expect(out).To(And(MatchRegexp(`PROBLEM +Rights`), ContainSubstring("patch deployments.apps"),
-				ContainSubstring("brings the roles back")))
+			g.Expect(out).To(And(MatchRegexp(`PROBLEM +Permissions`), ContainSubstring("patch deployments.apps"),
+				ContainSubstring("restore KICK's RBAC roles")))
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(patience))
 

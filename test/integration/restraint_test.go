@@ -208,7 +208,7 @@ var _ = Describe("A source that is fought over", func() {
 		Eventually(func() string { // The doctor reports the interval while the next restart waits for it.
 			diagnosis, _, _ := kick(ctx, "doctor")
 			return diagnosis
-		}).WithContext(ctx).Should(MatchRegexp(`deployment/web in namespace %s: the minimum interval has grown.*(left|right)`, namespace))
+		}).WithContext(ctx).Should(MatchRegexp(`deployment/web in namespace %s: KICK waits longer between restarts.*(left|right)`, namespace))
 		stop()
 		writers.Wait()
 		reached(ctx, v1alpha1.PhaseSucceeded, w)

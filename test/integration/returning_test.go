@@ -106,7 +106,7 @@ var _ = Describe("Adoption on trust", func() {
 		rewrite(ctx, source, "two")
 		policy := everything(namespace)
 		Expect(shows(ctx, "preview", "-n", namespace, "-f", manifest(policy))).
-			To(And(ContainSubstring("first sight alone: deployment/web"), ContainSubstring("spec.adoption: Trust")))
+			To(And(ContainSubstring("For deployment/web, KICK has not seen a change"), ContainSubstring("spec.adoption: Trust")))
 
 		policy.Spec.Adoption = v1alpha1.AdoptionTrust
 		create(ctx, policy)

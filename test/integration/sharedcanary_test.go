@@ -267,11 +267,11 @@ var _ = Describe("A canary for copies", func() {
 		Expect(previewed(func(r *v1alpha1.Restart) {
 			r.CanaryNamespaces, r.SharedSources = canariesFrom(all[2].namespace), append(r.SharedSources, "secret/ca-bundle")
 		})).To(And(
-			ContainSubstring(reach, 1), ContainSubstring("first deployment/web in namespace "+all[2].namespace),
+			ContainSubstring(reach, 1), ContainSubstring("restart deployment/web in namespace "+all[2].namespace+" first"),
 			ContainSubstring("add a probe to deployment/web in namespace "+all[2].namespace),
-			ContainSubstring("Secret/ca-bundle: Warning: it is in sharedSources, but no running workload")))
+			ContainSubstring("Secret/ca-bundle: Warning: listed in sharedSources, but no running workload")))
 		Expect(previewed(func(r *v1alpha1.Restart) { r.CanaryNamespaces = canariesFrom("nowhere") })).To(
-			And(ContainSubstring(reach, 0), ContainSubstring("no consumer in canaryNamespaces can go first")))
+			And(ContainSubstring(reach, 0), ContainSubstring("no workload in canaryNamespaces can be the canary")))
 		Expect(previewed(func(r *v1alpha1.Restart) { r.Canary = 2 }, "-o", "json")).To(
 			And(ContainSubstring(`"reachWith": 2`), ContainSubstring(`"reachWithout": 3`)))
 	}, NodeTimeout(patience*2))

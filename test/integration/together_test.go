@@ -61,7 +61,7 @@ var _ = Describe("A canary", func() {
 		a, b := statefulSet(namespace, "a", envFromSecret("cluster-ca")), statefulSet(namespace, "b", envFromSecret("cluster-ca"))
 		governed(ctx, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 }, ca, router, a, b)
 		Expect(shows(ctx, "preview", "-f", manifest(policyWith(namespace, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })))).To(
-			ContainSubstring("Secret/cluster-ca: deployment/router goes first"))
+			ContainSubstring("Secret/cluster-ca: deployment/router restarts first"))
 
 		By("the others follow a good change")
 		rewrite(ctx, ca, "better")

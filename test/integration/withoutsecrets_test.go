@@ -72,7 +72,7 @@ var _ = Describe("KICK without Secrets", func() {
 		Expect(scanned).To(And(ContainSubstring("kubectl kick restart deployment/only"), ContainSubstring(notFollowed)))
 		Expect(shows(ctx, "preview", "-f", manifest(everything(namespace)))).To(ContainSubstring("Warning: " + notFollowed))
 		examined, _, _ := kick(ctx, "doctor") // Other specs leave problems behind.
-		Expect(examined).To(And(ContainSubstring(notFollowed), Not(MatchRegexp(`may not .* secrets`))))
+		Expect(examined).To(And(ContainSubstring(notFollowed), Not(MatchRegexp(`lacks the permission to .* secrets`))))
 
 		hook := notification(namespace, "db")
 		create(ctx, hook)
