@@ -135,7 +135,7 @@ func TestADeletedFingerprintKeyIsRestored(t *testing.T) {
 		}
 		return err
 	})
-	if !strings.Contains(m.Logged(0), "is restored") {
+	if !strings.Contains(m.Logged(0), "has restored it") {
 		t.Error("the log does not tell")
 	}
 	f.change(t, "w0")

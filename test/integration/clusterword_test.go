@@ -46,7 +46,7 @@ var _ = Describe("The word of the cluster", func() {
 		}
 		restart(append(ci, "--reason", "new licence")...)
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
-		Expect(restart(append(owner, "--override")...)).To(ContainSubstring("the override does not pass this"))
+		Expect(restart(append(owner, "--override")...)).To(ContainSubstring("the override does not bypass this wait"))
 		Expect(olga.Patch(ctx, existingRequest(ctx, w), merging(`{"spec":{"manual":{"clusterOverride":true}}}`))).To(
 			MatchError(ContainSubstring("only a ClusterRoleBinding gives it")))
 
@@ -115,7 +115,7 @@ var _ = Describe("A certificate that ends while its renewal waits", func() {
 		change(ctx, gateway, func(d *appsv1.Deployment) { d.Spec.Paused = paused })
 		change(ctx, source, func(s *corev1.Secret) { s.Data[corev1.TLSCertKey] = ca.issue(namespace, 99*time.Hour).certificate })
 		Eventually(func() []string { return eventsOn(ctx, namespace, "CertificateEndsFirst") }).WithContext(ctx).Should(
-			ConsistOf(ContainSubstring("certificate of Secret tls that ends at")))
+			ConsistOf(ContainSubstring("certificate from Secret tls that expires at")))
 	},
 		Entry("under a suspended policy", func(p *v1alpha1.KickPolicySpec) { p.Suspend = true }, false, NodeTimeout(patience)),
 		Entry("for a paused Deployment", asIs, true, NodeTimeout(patience)),

@@ -102,7 +102,7 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 		kubectl(ctx, apply...)
 		rolledOut(ctx, web, set)
 		adopted(ctx, namespace, primary)
-		Expect(shows(ctx, "preview", "-f", manifest(everything(namespace)))).To(ContainSubstring("web: the manifest holds"))
+		Expect(shows(ctx, "preview", "-f", manifest(everything(namespace)))).To(ContainSubstring("web: the manifest contains"))
 		rotated(ctx, source, "2", web, set)
 		rotated(ctx, source, "3", web, set)
 		Eventually(func() int { return revisions(ctx, web) }).WithContext(ctx).Should(Equal(1))

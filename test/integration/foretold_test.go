@@ -199,7 +199,7 @@ func (f *foretelling) rest(ctx context.Context) {
 		for _, s := range f.all {
 			refresh(ctx, s.workload)
 			wrapped, _ := workload.Of(s.workload)
-			g.Expect(wrapped.Rollout().Message).NotTo(ContainSubstring("has not seen the present spec"), "%s", s)
+			g.Expect(wrapped.Rollout().Message).NotTo(ContainSubstring("has not observed the current spec"), "%s", s)
 		}
 		var versions []string
 		for _, namespace := range f.namespaces {

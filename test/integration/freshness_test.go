@@ -113,7 +113,7 @@ var _ = Describe("A partitioned StatefulSet", func() {
 		Expect(stamps()).To(Equal(map[string]string{"web-0": "", "web-1": "", "web-2": first}))
 		restarted(ctx, 1, w)
 		Expect(shows(ctx, "wait", "sts/web", "-n", namespace)).
-			To(Equal("statefulset/web: the restart is complete and every Pod above the partition carries the change\n"))
+			To(Equal("statefulset/web: the restart is complete and every Pod above the partition is up to date\n"))
 		Expect(complains(ctx, w, "--strict")).To(ContainSubstring("above the partition"))
 
 		change(ctx, w, func(s *appsv1.StatefulSet) { s.Spec.UpdateStrategy.RollingUpdate.Partition = ptr.To[int32](0) })

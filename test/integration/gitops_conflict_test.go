@@ -68,7 +68,7 @@ var _ = Describe("A sync of Argo CD", func() {
 			g.Expect(found.Status.Phase).To(Equal(v1alpha1.PhaseFailed))
 			ready := conditionOf(found, v1alpha1.ConditionReady)
 			g.Expect(ready.Reason).To(Equal(v1alpha1.ReasonStampRemoved))
-			g.Expect(ready.Message).To(ContainSubstring("exclude it from what"))
+			g.Expect(ready.Message).To(ContainSubstring("configure the tool to ignore"))
 		}).WithContext(ctx).WithTimeout(3 * patience).Should(Succeed())
 		Expect(stamps).To(HaveLen(4), "the restart, and three more tries")
 	}, NodeTimeout(patience*5))

@@ -61,7 +61,7 @@ var _ = Describe("A workload of Flux", func() {
 		Entry("is suspended", kustomizations, having(true, "spec", "suspend"), nil, v1alpha1.ReasonOwnerSuspended, "spec.suspend"),
 		Entry("is asked to reconcile", kustomizations, func(o *unstructured.Unstructured) {
 			o.SetAnnotations(map[string]string{"reconcile.fluxcd.io/requestedAt": "2026-08-06T12:00:00Z"})
-		}, nil, v1alpha1.ReasonSyncInProgress, "was asked to reconcile"),
+		}, nil, v1alpha1.ReasonSyncInProgress, "has a pending reconcile request"),
 		Entry("failed to build", kustomizations, nil, failing("BuildFailed"), v1alpha1.ReasonOutOfSync, "BuildFailed"),
 		Entry("applies", kustomizations, nil, working("Unknown"), v1alpha1.ReasonSyncInProgress, "is being reconciled"),
 		Entry("is a HelmRelease that cannot start", helmReleases, nil, func(o *unstructured.Unstructured) {

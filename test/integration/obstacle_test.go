@@ -69,6 +69,7 @@ var _ = Describe("A volume for one node", func() {
 		claim.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}
 		claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}
 		create(ctx, secret(namespace, "db", "1"), claim, w)
-		Expect(shows(ctx, "preview", "-f", manifest(everything(namespace)))).To(ContainSubstring("the volume claim data is ReadWriteOnce"))
+		Expect(shows(ctx, "preview", "-f", manifest(everything(namespace)))).To(
+			ContainSubstring("the PersistentVolumeClaim data is ReadWriteOnce"))
 	}, NodeTimeout(patience))
 })

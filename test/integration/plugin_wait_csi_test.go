@@ -71,12 +71,12 @@ var _ = Describe("kubectl kick wait with the CSI driver", func() {
 		Expect(shows(ctx, append(strict, "--changed-since", since)...)).To(ContainSubstring("every Pod mounted"))
 	}, NodeTimeout(patience*3))
 
-	It("fails with --strict if a status is younger than its container, or the statuses disagree", func(ctx SpecContext) {
+	It("fails with --strict if a status is newer than the Pod's container, or the statuses disagree", func(ctx SpecContext) {
 		pod := podsOf(ctx, web)[0]
 		remove(ctx, newObject(podStatusKind, pod.Namespace, pod.Name+"-"+pod.Namespace+"-vault", object{}))
 		nextSecond()
 		fetched(ctx, pod, "secrets", "1")
-		Expect(complains(ctx, web, "--strict")).To(ContainSubstring("is younger than its container"))
+		Expect(complains(ctx, web, "--strict")).To(ContainSubstring("is newer than the Pod's container"))
 
 		remove(ctx, &pod)
 		startWith(ctx, "2", web)

@@ -98,7 +98,7 @@ var _ = Describe("An immutable source that is recreated", func() {
 		nextSecond()
 		Expect(k8s.Delete(ctx, source)).To(Succeed())
 		create(ctx, secret(namespace, "db", "2"))
-		const advice = "give the source a new name"
+		const advice = "create it under a new name"
 		says(ctx, w, v1alpha1.PhaseSucceeded, advice)
 		Expect(shows(ctx, "wait", "deploy/web", "-n", namespace)).To(And(ContainSubstring(advice), Not(ContainSubstring("have every"))))
 		Eventually(func(g Gomega) []eventsv1.Event {

@@ -63,7 +63,7 @@ var _ = Describe("An old Pod that shuts down", func() {
 		}
 		old := shuttingDown(ctx, all[0])
 		Expect(k8s.Delete(ctx, old, client.GracePeriodSeconds(0))).To(Succeed())
-		says(ctx, all[0], v1alpha1.PhaseSucceeded, "every Pod carries the change")
+		says(ctx, all[0], v1alpha1.PhaseSucceeded, "every Pod is up to date")
 		// The node never confirms the end of this Pod.
 		says(ctx, all[1], v1alpha1.PhaseSucceeded, "except for "+shuttingDown(ctx, all[1]).Name)
 		restarted(ctx, 1, all...)
@@ -81,6 +81,6 @@ var _ = Describe("An old Pod that shuts down", func() {
 		change(ctx, w, func(d *appsv1.Deployment) { app(&d.Spec.Template).Image = "app:2" })
 		says(ctx, w, v1alpha1.PhaseWaitingForRollout, "shutting down")
 		Expect(k8s.Delete(ctx, shuttingDown(ctx, w), client.GracePeriodSeconds(0))).To(Succeed())
-		says(ctx, w, v1alpha1.PhaseNoLongerRequired, "every running Pod carries the latest change")
+		says(ctx, w, v1alpha1.PhaseNoLongerRequired, "every running Pod is up to date")
 	}, NodeTimeout(patience*2))
 })

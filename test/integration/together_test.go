@@ -68,11 +68,11 @@ var _ = Describe("A canary", func() {
 		stamp := stampedAgain(ctx, router, "")
 		Expect(blocked(ctx, v1alpha1.ReasonAwaitingCanary, a).Status.Gate.Canary).To(Equal("deployment/router"))
 		Expect(shows(ctx, "status", "-n", namespace)).To(ContainSubstring("deployment/router has passed"))
-		Expect(shows(ctx, "explain", "statefulset/a", "-n", namespace)).To(ContainSubstring("the canary deployment/router goes first"))
+		Expect(shows(ctx, "explain", "statefulset/a", "-n", namespace)).To(ContainSubstring("waiting for the canary deployment/router"))
 		rolledOutByHand(ctx, router)
 		restarted(ctx, 1, router, a, b)
 		reached(ctx, v1alpha1.PhaseSucceeded, router, a, b)
-		Expect(shows(ctx, "timeline", "deployment/router", "-n", namespace)).To(ContainSubstring("goes first with the change"))
+		Expect(shows(ctx, "timeline", "deployment/router", "-n", namespace)).To(ContainSubstring("restarts first, as the canary"))
 
 		By("two bad changes stop at the same canary")
 		change(ctx, router, func(d *appsv1.Deployment) { d.Spec.ProgressDeadlineSeconds = new(int32(2)) })
@@ -126,7 +126,7 @@ var _ = Describe("A PodDisruptionBudget", func() {
 		down := losesAPod(ctx, ledger)
 		rewrite(ctx, source, "2")
 		Expect(blocked(ctx, v1alpha1.ReasonDisruptionBudget, ledger).Status.Gate.Message).To(
-			Equal("the PodDisruptionBudget quorum has no room, because Pod ledger-0 is not ready"))
+			Equal("waiting for the PodDisruptionBudget quorum, which allows no disruptions because Pod ledger-0 is not ready"))
 		Expect(stampOf(ctx, ledger)).To(BeEmpty())
 		return source, ledger, down
 	}
@@ -137,7 +137,7 @@ var _ = Describe("A PodDisruptionBudget", func() {
 		stampedAgain(ctx, ledger, "")
 	},
 		Entry("until the member is back", func(ctx SpecContext, _ *corev1.Secret, w client.Object, _ *corev1.Pod) {
-			Expect(shows(ctx, "explain", "statefulset/ledger", "-n", w.GetNamespace())).To(ContainSubstring("quorum has no room"))
+			Expect(shows(ctx, "explain", "statefulset/ledger", "-n", w.GetNamespace())).To(ContainSubstring("quorum, which allows no disruptions"))
 			unlabelled(ctx, testbed.LabelNeverReady, w)
 		}, NodeTimeout(patience*2)),
 		Entry("unless the member waits for the Secret", func(ctx SpecContext, source *corev1.Secret, _ client.Object, down *corev1.Pod) {
@@ -219,7 +219,7 @@ var _ = Describe("A certificate that ends before the schedule opens", func() {
 		namespace := newNamespace(ctx)
 		gateway, endsAt := renewedTooLate(ctx, namespace)
 		Eventually(func() []string { return eventsOn(ctx, namespace, "CertificateEndsFirst") }).WithContext(ctx).Should(
-			ConsistOf(ContainSubstring("Secret gateway-tls that ends at %s, before the schedule opens", endsAt.Format(time.RFC3339))))
+			ConsistOf(ContainSubstring("Secret gateway-tls that expires at %s, before the schedule opens", endsAt.Format(time.RFC3339))))
 		expiry := func(value string) {
 			kubectl(ctx, "patch", "kickpolicy/everything", "-n", namespace, "--type=merge", "-p", `{"spec":{"schedule":{"expiry":"`+value+`"}}}`)
 		}

@@ -48,7 +48,7 @@ func TestArgoRestartsByHand(t *testing.T) {
 	s := begin(t)
 	r, old := s.adoptedWeb(2)
 	before := s.release(r)
-	s.Expect(s.kick("restart", web, "--wait", "--timeout", patience.String())).To(ContainSubstring("every Pod carries the change"))
+	s.Expect(s.kick("restart", web, "--wait", "--timeout", patience.String())).To(ContainSubstring("every Pod is up to date"))
 	s.replaced(r, old)
 	s.restartsOnce(r, old)
 	s.Expect(s.release(r)).To(Equal(before))

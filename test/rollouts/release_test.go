@@ -45,8 +45,8 @@ func (s *story) promote(r *argo.Rollout) {
 func (s *story) keeps(r *argo.Rollout, old []corev1.Pod, reason string) {
 	s.t.Helper()
 	s.reaches(web, v1alpha1.PhaseWaitingForGate, reason)
-	s.Expect(s.waitFails(web)).To(ContainSubstring("belongs to the release"))
-	s.Expect(s.kick("explain", web)).To(And(ContainSubstring(": stale"), ContainSubstring("belongs to the release")))
+	s.Expect(s.waitFails(web)).To(ContainSubstring("is part of the Rollout's release"))
+	s.Expect(s.kick("explain", web)).To(And(ContainSubstring(": stale"), ContainSubstring("is part of the Rollout's release")))
 	s.Expect(s.writes()).To(BeEmpty())
 	s.Expect(s.evicted()).To(BeEmpty())
 	s.Expect(argo.Names(s.pods(r))).To(ContainElement(BeElementOf(argo.Names(old))))
