@@ -70,7 +70,7 @@ func (q *quorum) fail(m *Manager, fails bool) {
 // A replica logs these messages about its leadership.
 const (
 	leadTaken = "Successfully acquired lease"
-	leadLost  = "the lead is lost, beginning anew"
+	leadLost  = "lost the leader election; restarting the manager"
 )
 
 // leads reports whether a replica has taken the lead and not lost it since, in its present life.

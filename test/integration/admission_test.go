@@ -99,12 +99,12 @@ var _ = Describe("The API", func() {
 			g.Expect(clientOf(config).Create(ctx, policy.DeepCopy(), client.DryRunAll)).To(Succeed())
 			g.Expect(warned.texts).To(ConsistOf(
 				ContainSubstring("{} selects every"),
-				ContainSubstring("KickPolicy web selects Deployment web, too"),
+				ContainSubstring("KickPolicy web also selects Deployment web"),
 				ContainSubstring("never open within the next 366 days"),
 				HavePrefix("spec.schedule.windows[0]: begins again"),
 				HavePrefix("spec.schedule.windows[1]: begins again"),
 				HavePrefix("spec.restart.maxQuiet: 1m0s is less than the quietPeriod of 10m0s"),
-				HavePrefix("spec.gitOps.provider: None, but Deployment web carries the marks of ArgoCD"),
+				HavePrefix("spec.gitOps.provider: is None, but the labels or annotations of Deployment web show that ArgoCD deploys it"),
 			))
 		}).WithContext(ctx).MustPassRepeatedly(4).Should(Succeed())
 	}, NodeTimeout(patience))

@@ -147,7 +147,7 @@ var _ = Describe("Sources that annotations name", func() {
 		create(ctx, p)
 		settled(ctx, p, 7, 4)
 		Eventually(func() []string { return eventsOn(ctx, namespace, "AnnotationIgnored") }).WithContext(ctx).Should(
-			ConsistOf(ContainSubstring(`"other/db" is not honoured`)))
+			ConsistOf(ContainSubstring(`KICK ignores "other/db"`)))
 		reached(ctx, v1alpha1.PhaseNoLongerRequired, auto, onPods, pattern, wave)
 
 		By("changing sources")

@@ -91,7 +91,7 @@ var _ = Describe("A canary without a readiness probe", func() {
 				config.WarningHandler = warned
 				policy := policyWith(namespace, func(p *v1alpha1.KickPolicySpec) { p.Restart.Canary = 1 })
 				g.Expect(clientOf(config).Create(ctx, policy, client.DryRunAll)).To(Succeed())
-				g.Expect(warned.texts).To(ContainElement(And(ContainSubstring("1 workload would go first without a readiness probe"), matcher)))
+				g.Expect(warned.texts).To(ContainElement(And(ContainSubstring("1 workload would restart first as a canary without a readiness probe"), matcher)))
 			}).WithContext(ctx).MustPassRepeatedly(4).Should(Succeed())
 		}
 		warns(bed.RESTConfig(), HaveSuffix("add a probe to deployment/bare in namespace "+namespace))

@@ -48,7 +48,7 @@ var _ = Describe("The word of the cluster", func() {
 		blocked(ctx, v1alpha1.ReasonOutsideSchedule, w)
 		Expect(restart(append(owner, "--override")...)).To(ContainSubstring("the override does not bypass this wait"))
 		Expect(olga.Patch(ctx, existingRequest(ctx, w), merging(`{"spec":{"manual":{"clusterOverride":true}}}`))).To(
-			MatchError(ContainSubstring("only a ClusterRoleBinding gives it")))
+			MatchError(ContainSubstring("ask for a ClusterRoleBinding")))
 
 		By("the restart role writes no metadata")
 		for _, metadata := range []string{
@@ -65,7 +65,7 @@ var _ = Describe("The word of the cluster", func() {
 		restarted(ctx, 1, w)
 		Expect(lastRestart(ctx, w).AlsoAsked).To(HaveExactElements(
 			And(HaveField("RequestedBy", "ci"), HaveField("Reason", "new licence")), HaveField("RequestedBy", "olga")))
-		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace)).To(ContainSubstring("also asked for by ci"))
+		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace)).To(ContainSubstring("also requested by ci"))
 	}, NodeTimeout(patience*3))
 
 	It("holds behind a failed canary, and the history says who went on", func(ctx SpecContext) {
@@ -102,7 +102,7 @@ var _ = Describe("The word of the cluster", func() {
 		Expect(json.Marshal(imposed(ctx, missing).Status)).To(And(ContainSubstring("NothingSelected"), Not(ContainSubstring("merger"))))
 		overlapping := overAll("discreet", managing)
 		overlapping.Name = "overlapping"
-		Expect(json.Marshal(imposed(ctx, overlapping).Status)).To(And(ContainSubstring("KickPolicies (1)"), Not(ContainSubstring("everything"))))
+		Expect(json.Marshal(imposed(ctx, overlapping).Status)).To(And(ContainSubstring("KickPolicies (1 workload)"), Not(ContainSubstring("everything"))))
 	}, NodeTimeout(patience*2))
 })
 

@@ -109,7 +109,7 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 
 		By("a promotion")
 		copied := stampOf(ctx, web)
-		Expect(k8s.Patch(ctx, copyOf(primary), restartPatch(copied))).To(MatchError(ContainSubstring("decides when this restarts")))
+		Expect(k8s.Patch(ctx, copyOf(primary), restartPatch(copied))).To(MatchError(ContainSubstring("decides when this workload restarts")))
 		change(ctx, primary, func(d *appsv1.Deployment) {
 			d.Spec.Template.Annotations = map[string]string{v1alpha1.RestartedAtAnnotation: copied, "flagger-id": "2"}
 		})
@@ -118,7 +118,7 @@ var _ = Describe("A deploy after a restart by KICK", func() {
 		By("the old manifest, when the requests are gone too")
 		Expect(existingRequest(ctx, web).Labels).To(HaveKeyWithValue("velero.io/exclude-from-backup", "true"))
 		Expect(k8s.DeleteAllOf(ctx, &v1alpha1.KickRequest{}, client.InNamespace(namespace))).To(Succeed())
-		Expect(k8s.Patch(ctx, copyOf(web), restartPatch("2020-01-02T00:00:00Z"))).To(MatchError(ContainSubstring("decides when this restarts")))
+		Expect(k8s.Patch(ctx, copyOf(web), restartPatch("2020-01-02T00:00:00Z"))).To(MatchError(ContainSubstring("decides when this workload restarts")))
 		stamps := []string{stampOf(ctx, web), stampOf(ctx, set)}
 		kubectl(ctx, apply...)
 		Expect([]string{stampOf(ctx, web), stampOf(ctx, set)}).To(And(Equal(stamps), Not(ContainElement(inGit))))

@@ -31,7 +31,7 @@ var _ = Describe("The first policy", func() {
 		w, p := deployment(namespace, "web", envFromSecret("db")), labelled(namespace, "web")
 		w.Labels = map[string]string{"team": "shop"}
 		create(ctx, secret(namespace, "db", "1"), w)
-		const hint = "it matches the Pods of Deployment web, but only a workload's own metadata.labels count; labels that exist there: team=shop"
+		const hint = "it matches the Pod labels of Deployment web, but KICK checks only a workload's own metadata.labels; labels that exist there: team=shop"
 		warned, config := &warnings{}, bed.RESTConfig()
 		config.WarningHandler = warned
 		Eventually(func(g Gomega) {
@@ -44,7 +44,7 @@ var _ = Describe("The first policy", func() {
 		Expect(out).To(MatchRegexp(`WARNING +Policies +KickPolicy %s/web, NothingSelected: .*team=shop`, namespace))
 
 		change(ctx, w, func(w *appsv1.Deployment) { w.Labels["app"] = "web" })
-		policySays(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, "in force")
+		policySays(ctx, p, v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, "in effect")
 		change(ctx, p, func(p *v1alpha1.KickPolicy) {
 			p.Spec.Discovery.DependencySelector = &metav1.LabelSelector{MatchLabels: map[string]string{"teir": "db"}}
 		})
@@ -93,6 +93,6 @@ spec:
 		freezeUntil(time.Now().UTC().Add(3 * time.Second).Format(time.DateTime))
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		restarted(ctx, 1, w)
-		policySays(ctx, p, v1alpha1.ConditionScheduleCurrent, v1alpha1.ReasonWindowOver, "is over; remove it")
+		policySays(ctx, p, v1alpha1.ConditionScheduleCurrent, v1alpha1.ReasonWindowOver, "has ended; you can remove it")
 	}, NodeTimeout(patience*2))
 })

@@ -139,7 +139,7 @@ var _ = Describe("A Flagger Canary", func() {
 		Eventually(func(g Gomega) {
 			warned.texts = nil
 			g.Expect(user.Patch(ctx, copyOf(target), restartPatch("by hand"), client.DryRunAll)).To(Succeed())
-			g.Expect(warned.texts).To(ConsistOf(HavePrefix("deployment/web-primary runs this template")))
+			g.Expect(warned.texts).To(ConsistOf(HavePrefix("deployment/web-primary uses this Pod template")))
 		}).WithContext(ctx).Should(Succeed())
 	}, NodeTimeout(patience))
 })

@@ -183,7 +183,7 @@ var _ = Describe("A restart", func() {
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
 		Eventually(func() (string, error) {
 			return bed.Kubectl(ctx, "describe", "deployment", "web", "--namespace", namespace)
-		}).WithContext(ctx).Should(And(ContainSubstring("Kicked"), ContainSubstring("because of Secret db"),
+		}).WithContext(ctx).Should(And(ContainSubstring("Kicked"), ContainSubstring("because of a change to Secret/db"),
 			ContainSubstring("KickSucceeded")))
 	}, NodeTimeout(patience*2))
 })

@@ -27,7 +27,7 @@ func itHeedsItsReceiver() {
 		n := notification(namespace, "ops")
 		watching(ctx, hook, n)
 		rewrite(ctx, source, "2")
-		Expect(notifying(ctx, n, v1alpha1.ReasonDeliveryFailing).Message).To(ContainSubstring("status 429 and asks for a pause of 30s"))
+		Expect(notifying(ctx, n, v1alpha1.ReasonDeliveryFailing).Message).To(ContainSubstring("status 429 and asked KICK to retry after 30s"))
 		until := n.Status.Pause.Until.Time
 		scaleKick(ctx, 0)
 		hook.answers(nil)
@@ -46,7 +46,7 @@ func itHeedsItsReceiver() {
 		n := notification(namespace, "ops")
 		watching(ctx, archived, n)
 		rewrite(ctx, source, "2")
-		Expect(notifying(ctx, n, v1alpha1.ReasonReceiverGone).Message).To(HavePrefix("the receiver answers with status 410"))
+		Expect(notifying(ctx, n, v1alpha1.ReasonReceiverGone).Message).To(HavePrefix("the receiver responded with HTTP status 410"))
 		Expect(kstatus(GinkgoT(), n)).To(Equal(status.FailedStatus))
 		rewrite(ctx, source, "3")
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(3))

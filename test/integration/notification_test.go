@@ -113,7 +113,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Expect(told.body).To(HaveKeyWithValue("id", told.id))
 		Expect(clouds.got()[0].header.Get("Content-Type")).To(Equal("application/cloudevents+json"))
 		Expect(clouds.got()[0].body).To(HaveKeyWithValue("type", "dev.kick.request.succeeded"))
-		Expect(slack.got()[0].body["text"]).To(HavePrefix("Deployment web in " + namespace + " was restarted"))
+		Expect(slack.got()[0].body["text"]).To(HavePrefix("Deployment web in namespace " + namespace + " was restarted"))
 		Expect(ids(clouds.got())).To(Equal(ids(plain.got())))
 		Expect(ids(slack.got())).To(Equal(ids(plain.got())))
 
@@ -176,7 +176,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		rewrite(ctx, source, "2")
 		failing := notifying(ctx, n, v1alpha1.ReasonDeliveryFailing)
 		Expect(failing.Status).To(Equal(metav1.ConditionFalse))
-		Expect(failing.Message).To(HavePrefix("the receiver answers with status 500"))
+		Expect(failing.Message).To(HavePrefix("the receiver responded with HTTP status 500"))
 		Expect(kstatus(GinkgoT(), n)).To(Equal(status.InProgressStatus))
 		rewrite(ctx, source, "3")
 		Eventually(func() int { return revisions(ctx, w) }).WithContext(ctx).Should(Equal(3))
@@ -209,7 +209,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Eventually(func() int { return len(slow.tried()) }).WithContext(ctx).Should(Equal(1))
 		Eventually(func() []string { return hook.about("web") }).WithContext(ctx).Should(Equal([]string{"Succeeded"}))
 		failing := notifying(ctx, notification(namespace, "slow"), v1alpha1.ReasonDeliveryFailing)
-		Expect(failing.Message).To(HavePrefix("the receiver does not answer in time"))
+		Expect(failing.Message).To(HavePrefix("the request to the receiver timed out"))
 	}, NodeTimeout(patience*2))
 
 	It("delivers pending messages after a restart of KICK, and repeats no delivered message", longStory, func(ctx SpecContext) {
@@ -272,7 +272,7 @@ var _ = Describe("A KickNotification", startsFirst, Ordered, func() {
 		Expect(notifying(ctx, n, v1alpha1.ReasonHostNotPermitted).Message).To(And(
 			ContainSubstring("notifications.allowedHosts"), Not(ContainSubstring("elsewhere"))))
 		change(ctx, target, func(s *corev1.Secret) { s.Data["url"] = []byte("ftp://" + hookToken) })
-		Expect(notifying(ctx, n, v1alpha1.ReasonSecretInvalid).Message).To(ContainSubstring("its key url holds no URL"))
+		Expect(notifying(ctx, n, v1alpha1.ReasonSecretInvalid).Message).To(ContainSubstring("its key url is not a URL"))
 		Expect(hook.tried()).To(BeEmpty())
 
 		change(ctx, target, func(s *corev1.Secret) { s.Data["url"] = url })

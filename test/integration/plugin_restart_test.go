@@ -40,7 +40,7 @@ var _ = Describe("The restart role", func() {
 		out, complaints, err := kick(ctx, restart("deploy", "gone", "free", "late", "--override")...)
 		Expect(err).To(HaveOccurred())
 		Expect(out + complaints).To(And(ContainSubstring("deployment/gone was not found in"), ContainSubstring("deployment/free is not managed"),
-			ContainSubstring("no right to override"), ContainSubstring("kick-override")))
+			ContainSubstring("no permission to override"), ContainSubstring("kick-override")))
 
 		Expect(shows(ctx, restart("--all", "--withdraw")...)).To(And(
 			ContainSubstring("deployment/late: withdrew the restart that rosa requested\n"), ContainSubstring("deployment/web: no manual restart")))

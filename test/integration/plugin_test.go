@@ -212,7 +212,7 @@ var _ = Describe("kubectl kick preview", func() {
 			ContainSubstring("Workloads that the policy would manage: 2"),
 			MatchRegexp(`deployment/stale +Stale +wait: OutsideSchedule +- +Secret/stale`),
 			MatchRegexp(`deployment/fresh +Fresh +nothing +fresh +Secret/fresh`),
-			ContainSubstring("KickPolicy fresh selects Deployment fresh, too")))
+			ContainSubstring("KickPolicy fresh also selects Deployment fresh")))
 		Expect(out).NotTo(Or(ContainSubstring("deployment/other"), ContainSubstring(secretValue)))
 		var list v1alpha1.KickPolicyList
 		Expect(k8s.List(ctx, &list, client.InNamespace(namespace))).To(Succeed())

@@ -32,7 +32,7 @@ func redirecting(ctx context.Context, schedule v1alpha1.Schedule, workloads ...c
 		warned.texts = nil
 		probe := copyOf(w)
 		g.Expect(clientOf(config).Patch(ctx, probe, restartPatch("probe"), client.DryRunAll)).To(Succeed())
-		g.Expect(warned.texts).To(ConsistOf(MatchRegexp(`^KICK restarts this (when KickPolicy web permits|at \S+, when KickPolicy/web opens)`)))
+		g.Expect(warned.texts).To(ConsistOf(MatchRegexp(`^KICK restarts this (when KickPolicy web allows it|at \S+, when KickPolicy/web opens)`)))
 		g.Expect(probe.GetGeneration()).To(Equal(w.GetGeneration()), "a dry run shows no difference")
 	}).WithContext(ctx).MustPassRepeatedly(4).Should(Succeed())
 	nextSecond()

@@ -24,7 +24,7 @@ var _ = Describe("A refused restart", func() {
 			[]byte(`{"spec": {"template": {"metadata": {"annotations": {"cattle.io/timestamp": "2026-08-06T12:00:00Z"}}}}}`))
 		Expect(as("dora").Patch(ctx, copyOf(w), restartPatch("dry"), client.DryRunAll)).NotTo(Succeed())
 		Expect(as("alice").Patch(ctx, copyOf(w), restartPatch("now"))).NotTo(Succeed())
-		Expect(as("rita").Patch(ctx, copyOf(w), redeploy)).To(MatchError(ContainSubstring("Redeploy works with guard: Redirect")))
+		Expect(as("rita").Patch(ctx, copyOf(w), redeploy)).To(MatchError(ContainSubstring("Redeploy, set guard: Redirect")))
 		Eventually(func() (string, error) { return bed.Kubectl(ctx, "describe", "deployment/web", "-n", namespace) }).WithContext(ctx).Should(And(
 			MatchRegexp(`Warning +RestartRefused .*by alice: .*kubectl kick restart`), ContainSubstring("by rita"), Not(ContainSubstring("by dora"))))
 	}, NodeTimeout(patience))
@@ -36,7 +36,7 @@ var _ = Describe("A cluster policy without discovery", func() {
 		create(ctx, deployment(namespace, "web"))
 		idle := imposed(ctx, overAll("idle", func(*v1alpha1.ClusterKickPolicySpec) {}))
 		Expect(idle.Status.Conditions).To(ContainElement(And(HaveField("Type", v1alpha1.ConditionSelectorsMatch),
-			HaveField("Status", BeEquivalentTo("False")), HaveField("Message", HavePrefix("spec.discovery: absent")))))
+			HaveField("Status", BeEquivalentTo("False")), HaveField("Message", HavePrefix("spec.discovery: not set")))))
 		team := everything(namespace)
 		team.Spec.Guard = v1alpha1.GuardWarn
 		create(ctx, team)

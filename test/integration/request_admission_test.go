@@ -80,7 +80,7 @@ var _ = Describe("A request for a restart by hand", func() {
 		Expect(alice.Create(ctx, asked)).To(Succeed())
 		back := asked.DeepCopy()
 		back.Spec.Manual.RequestedAt = ago(time.Minute)
-		Expect(alice.Patch(ctx, back, client.MergeFrom(asked))).To(MatchError(ContainSubstring("must not be before")))
+		Expect(alice.Patch(ctx, back, client.MergeFrom(asked))).To(MatchError(ContainSubstring("must not be earlier than")))
 		bob := granted(ctx, namespace, "bob", "get", "update", "patch")
 		change(ctx, asked, func(r *v1alpha1.KickRequest) { r.Labels = map[string]string{"team": "x"} }) // as the administrator
 		relabelled := asked.DeepCopy()
@@ -100,7 +100,7 @@ var _ = Describe("A request for a restart by hand", func() {
 		asked := asking(w, "alice")
 		asked.Spec.Manual.Override = true
 		Expect(alice.Create(ctx, asked)).To(MatchError(And(ContainSubstring("spec.manual.override"),
-			ContainSubstring("no right to override kickrequests.kick.dev"))))
+			ContainSubstring("no permission to override kickrequests.kick.dev"))))
 		asked = asking(w, "olga")
 		asked.Spec.Manual.Override, asked.Spec.Manual.Reason = true, "incident 42"
 		Expect(olga.Create(ctx, asked)).To(Succeed())

@@ -168,7 +168,7 @@ var _ = Describe("A dry run", func() {
 			}).WithContext(ctx).Should(Succeed())
 		}
 		Eventually(func() []string { return eventsOn(ctx, namespace, "KickWaiting") }).WithContext(ctx).
-			Should(ConsistOf(Equal("DryRun: would restart because of Secret db"), Equal("DryRun: would restart because of Secret db")), "one for each change")
+			Should(ConsistOf(Equal("DryRun: would restart because of a change to Secret/db"), Equal("DryRun: would restart because of a change to Secret/db")), "one for each change")
 		restarted(ctx, 0, w)
 		change(ctx, plan, func(p *v1alpha1.KickPolicy) { p.Spec.DryRun = false })
 		reached(ctx, v1alpha1.PhaseSucceeded, w)
@@ -328,8 +328,8 @@ var _ = Describe("Policies that share workloads", func() {
 		}
 		exclusive(first, metav1.ConditionTrue, "no other policy")
 		create(ctx, second)
-		exclusive(second, metav1.ConditionFalse, "everything (1)")
-		exclusive(first, metav1.ConditionFalse, "second (1)")
+		exclusive(second, metav1.ConditionFalse, "everything (1 workload)")
+		exclusive(first, metav1.ConditionFalse, "second (1 workload)")
 	}, NodeTimeout(patience*2))
 })
 
