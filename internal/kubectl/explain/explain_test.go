@@ -212,7 +212,7 @@ var situations = map[string]struct {
 			StartedAt: micro(-900000), EndedAt: new(micro(-899400)), Sources: sources,
 			Result: v1alpha1.ReasonRolloutFailed, Failure: "the Deployment exceeded its progress deadline",
 		}}
-	}), explain.ActionRestart, `Manual anna, Secret db; waited 3d (OutsideSchedule); with override; reason: "leaked\npassword"`},
+	}), explain.ActionRestart, `a request by anna and a change to Secret/db; waited 3d (OutsideSchedule); with override; reason: "leaked\npassword"`},
 	"restarting": {situation(asked, func(in *explain.Input) {
 		in.Facts.Stamp, in.Facts.Revision.CreatedAt = in.Request.Status.CurrentRollout.Stamp, at(600)
 		in.Facts.Rollout = rollout.State{Message: "1 of 2 Pods are updated"}

@@ -71,7 +71,7 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 		"a strategy for Rollouts": {workload("Deployment", "web", set{auto: "true", "reloader.stakater.com/rollout-strategy": "restart"}), outcome{true, ""}},
 		"Reloader has paused it": {workload("Deployment", "web", set{auto: "true", "deployment.reloader.stakater.com/paused-at": "2026-01-01T00:00:00Z"},
 			func(w *migrate.Workload) { w.Paused = true }), outcome{true, "kubectl rollout resume deployment/web -n shop"}},
-		"ignore is for sources": {workload("Deployment", "web", set{"reloader.stakater.com/ignore": "true"}), outcome{false, "counts on Secrets and ConfigMaps alone"}},
+		"ignore is for sources": {workload("Deployment", "web", set{"reloader.stakater.com/ignore": "true"}), outcome{false, "put it on the Secret or ConfigMap"}},
 
 		"auto on the Pod template": {workload("Deployment", "web", nil, onTemplate(set{auto: "true"})), outcome{true, ""}},
 		"auto on the Pod template and false on the workload": {workload("Deployment", "web", set{auto: "false"}, onTemplate(set{auto: "true"})),
@@ -89,7 +89,7 @@ func TestAWorkloadIsCoveredOrNamedByItsAnnotations(t *testing.T) {
 			outcome{false, ""}},
 
 		"Wave":                            {workload("Deployment", "web", set{wave: "true"}), outcome{true, ""}},
-		"Wave takes no other word":        {workload("Deployment", "web", set{wave: "True"}), outcome{false, `"True" does not count`}},
+		"Wave takes no other word":        {workload("Deployment", "web", set{wave: "True"}), outcome{false, `"True" has no effect`}},
 		"Wave reads no Pod template":      {workload("Deployment", "web", nil, onTemplate(set{wave: "true"})), outcome{false, ""}},
 		"Wave though Reloader is off":     {workload("Deployment", "web", set{wave: "true", auto: "false"}), outcome{true, ""}},
 		"Wave keeps Pods from scheduling": {workload("Deployment", "web", set{wave: "true", "wave.pusher.com/scheduling-disabled": "default-scheduler"}), outcome{true, "restore schedulerName in the Pod template"}},
@@ -138,7 +138,7 @@ func TestTheFlagsOfReloaderCount(t *testing.T) {
 		"all Rollouts":                              {`{"autoReloadAll": true, "isArgoRollouts": true}`, workload("Rollout", "web", nil), outcome{false, "do not restart Argo Rollouts"}},
 		"a Rollout without the flag":                {`{}`, workload("Rollout", "web", set{auto: "true"}), outcome{false, "runs without --is-Argo-Rollouts"}},
 		"another name, used":                        {`{"reloaderAutoAnnotation": "acme.com/auto"}`, workload("Deployment", "web", set{"acme.com/auto": "true"}), outcome{true, ""}},
-		"another name, unused":                      {`{"reloaderAutoAnnotation": "acme.com/auto"}`, annotated, outcome{false, "runs with another name for this annotation"}},
+		"another name, unused":                      {`{"reloaderAutoAnnotation": "acme.com/auto"}`, annotated, outcome{false, "is configured with another name for this annotation"}},
 		"another namespace is ignored":              {`{"namespacesToIgnore": ["office"]}`, annotated, outcome{true, ""}},
 		"the namespace is ignored":                  {`{"namespacesToIgnore": ["office", "shop"]}`, annotated, outcome{false, "ignores this namespace"}},
 		"the namespace is ignored, and none asked":  {`{"namespacesToIgnore": ["shop"], "autoReloadAll": true}`, web, outcome{false, ""}},
