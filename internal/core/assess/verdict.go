@@ -66,7 +66,7 @@ func (r Review) verdictWithoutStalePods(excluded []deps.Source) Verdict {
 		return Verdict{OutcomeFresh, "KICK assumes that the Pods have the values it found on first read (adoption: Trust), and every " +
 			"running Pod has all other changes"}
 	case len(r.Unfollowed)+len(excluded) > 0:
-		return Verdict{OutcomeFresh, "for the Secrets and ConfigMaps that KICK watches, every running Pod is up to date" + r.asFetched()}
+		return Verdict{OutcomeFresh, "for the Secrets and ConfigMaps that KICK follows, every running Pod is up to date" + r.asFetched()}
 	default:
 		return Verdict{OutcomeFresh, "every running Pod is up to date" + r.asFetched()}
 	}
