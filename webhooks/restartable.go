@@ -46,7 +46,7 @@ func decodeRestartable(raw runtime.RawExtension, kind string) (restartable, erro
 		return seen, err
 	}
 	if seen.Kind != "" && seen.Kind != kind {
-		return seen, fmt.Errorf("its kind is %q, but the admission request is for a %s", seen.Kind, kind)
+		return seen, fmt.Errorf("the object has the kind %q, but the API server sent it as a %s", seen.Kind, kind)
 	}
 	seen.Kind = kind
 	return seen, nil

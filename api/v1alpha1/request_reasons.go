@@ -47,8 +47,8 @@ const (
 	ReasonConfigurationError = "ConfigurationError"
 	// ReasonHelmInProgress (WaitingForGate): Helm is installing, upgrading or rolling back the release that owns the workload, and has not
 	// yet applied its manifests. The reason also appears if KICK cannot read Helm's record of the release.
-	// Ends: Automatically, when Helm has applied the manifests or has not updated the release for `restart.rolloutDeadline`. An unreadable
-	// record blocks the restart for 30 seconds.
+	// Ends: Automatically, when Helm has applied the manifests or has not updated the release for `restart.rolloutDeadline`. In the second
+	// case the reason can become ReleaseFailed. An unreadable record blocks the restart for 30 seconds.
 	// Do: Wait, or override. See [Helm](gitops.md#helm).
 	ReasonHelmInProgress = "HelmInProgress"
 	// ReasonReleaseFailed (WaitingForGate): the change is part of a failed Helm or Argo Rollouts release. A restart would run the old code

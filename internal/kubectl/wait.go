@@ -157,7 +157,7 @@ func (g *waitGroup) add(ctx context.Context, key workload.Key) error {
 		return err
 	}
 	if key != w.key {
-		g.say("%s: waiting for %s, which runs its Pod template", g.name(key), shown(w.key))
+		g.say("%s only supplies the Pod template of %s, so this command waits for %[2]s", g.name(key), shown(w.key))
 	}
 	if !slices.ContainsFunc(g.open, func(other *waiter) bool { return other.key == w.key }) {
 		g.open = append(g.open, w)

@@ -90,7 +90,8 @@ func (r checkResult) tell(s *session, name string, began time.Time, strict bool)
 	if r.proof != "" {
 		s.say("%s: %s", name, r.proof)
 	} else if r.mountsCSI {
-		s.say("%s: KICK cannot see a change that the CSI driver has not fetched yet; to wait for one, add --changed-since TIME", name)
+		s.say("%s: note that KICK cannot see a change that the CSI driver has not fetched yet; to wait for such a change, add "+
+			"--changed-since with a time just after you changed the store", name)
 	}
 	s.say("%s: %s", name, r.line)
 	return nil

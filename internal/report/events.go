@@ -107,7 +107,7 @@ func (e *Events) Delayed(workload runtime.Object, request *v1alpha1.KickRequest)
 	target := strings.ToLower(string(request.Spec.TargetRef.Kind)) + "/" + request.Spec.TargetRef.Name
 	advice := fmt.Sprintf("; see kubectl kick explain -n %s %s", request.Namespace, target)
 	e.emit(workload, request, stalled, EventKickDelayed,
-		fmt.Sprintf("the restart for %s is delayed %s", sourceList(status.Causes, status.CausesOmitted), end),
+		fmt.Sprintf("the restart because of %s is delayed %s", sourceList(status.Causes, status.CausesOmitted), end),
 		ready.Reason, ready.Message+advice)
 }
 

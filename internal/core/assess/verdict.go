@@ -33,7 +33,7 @@ func (r Review) Verdict(excluded []deps.Source) Verdict {
 	case len(r.Proofs) == 0 && r.Except.Any():
 		return Verdict{OutcomeUndecided, r.Sentence()}
 	case len(r.Proofs) == 0:
-		return Verdict{OutcomeUndecided, "KICK has not recorded a change to any Secret or ConfigMap that it watches for this workload"}
+		return Verdict{OutcomeUndecided, "KICK has not recorded a change to any Secret or ConfigMap that it follows for this workload"}
 	case len(r.Lacked) == 0:
 		return r.verdictWithoutStalePods(excluded)
 	case !r.Rollout.Complete:

@@ -75,7 +75,7 @@ func parsePatterns(list string) (patterns []Pattern, complaint string) {
 		said = append(said, "KICK skips "+words.Some(large)+", because the patterns are too large; write fewer or simpler ones")
 	}
 	if len(all) > deps.MostNamed {
-		said = append(said, fmt.Sprintf("KICK reads only the first %d entries; write a pattern for the others", deps.MostNamed))
+		said = append(said, fmt.Sprintf("KICK reads only the first %d entries; match the others with a regular expression", deps.MostNamed))
 	}
 	return patterns, strings.Join(said, "; ")
 }
