@@ -134,7 +134,8 @@ func (s restarter) askAll(ctx context.Context, chosen selection) (restarts []ask
 		case runner != nil:
 			s.say("%s: skipped, because it is only the template of %s", name, shown(runner.Key))
 		case unknown && !inspect.ShownManaged(ctx, s.Cluster, target):
-			failures = errors.Join(failures, fmt.Errorf("%s: cannot check whether KICK manages it, so no restart is requested", name))
+			failures = errors.Join(failures, fmt.Errorf("%s: cannot check whether KICK manages it, because you lack permission to "+
+				"read the policies that could select it; no restart is requested", name))
 		case unknown, scope.Managed():
 			written, err := s.ask(ctx, target, &v1alpha1.ManualRestart{
 				RequestedAt: metav1.NewMicroTime(s.Now().UTC().Truncate(time.Microsecond)), RequestedBy: user,

@@ -51,7 +51,7 @@ func OnlyScrapers(config *rest.Config, connections *http.Client) (metricsserver.
 		return http.HandlerFunc(func(answer http.ResponseWriter, request *http.Request) {
 			status, err := s.judge(request)
 			if err != nil {
-				log.Error(err, "check whether a client has permission to read the metrics")
+				log.Error(err, "could not check whether a client has permission to read the metrics")
 			}
 			if status != http.StatusOK {
 				http.Error(answer, http.StatusText(status), status)
