@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/keymutex"
+	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -131,9 +132,9 @@ func (c *Controller) reconcile(ctx context.Context, key workload.Key) (ctrl.Resu
 	}
 
 	known := c.memory.recall(key)
-	p := &pass{Controller: c, gathering: c.Gatherer.Begin(target), attempts: known.notes.attempts}
+	p := &pass{Controller: c, gathering: c.Gatherer.Begin(target), attempts: ptr.Deref(known.notes.attempts, attempts{})}
 	p.gathering.Sighting, p.gathering.Notes = known.sighting, known.notes.gathered
-	defer c.memory.update(key, func(r *remembered) { r.notes = notes{p.gathering.Notes, p.attempts} })
+	defer c.memory.update(key, func(r *remembered) { r.notes = notesOf(p.gathering.Notes, p.attempts) })
 	defer p.warnOfAnnotations(known.warned)
 	if present == nil {
 		result, err := c.releaseUnrecorded(ctx, target)

@@ -1,6 +1,7 @@
 package restarts
 
 import (
+	"reflect"
 	"sync"
 	"time"
 
@@ -36,7 +37,15 @@ type remembered struct {
 // notes are handed from one pass to the next. Nothing but a pass changes them.
 type notes struct {
 	gathered facts.Notes
-	attempts attempts
+	// attempts is nil if there is nothing to remember, as for most workloads of a cluster.
+	attempts *attempts
+}
+
+func notesOf(gathered facts.Notes, tried attempts) notes {
+	if reflect.DeepEqual(tried, attempts{request: tried.request}) {
+		return notes{gathered: gathered}
+	}
+	return notes{gathered: gathered, attempts: &tried}
 }
 
 // attempts holds what became of the restarts of one request.

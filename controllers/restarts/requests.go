@@ -70,7 +70,12 @@ func newRequest(target *workload.Workload) *v1alpha1.KickRequest {
 func SlimRequest(object any) (any, error) {
 	r := object.(*v1alpha1.KickRequest).DeepCopy() // The decoder leaves spare capacity in each list.
 	r.ManagedFields, r.Labels = nil, intern.Map(r.Labels)
-	intern.Each(&r.APIVersion, &r.Kind, &r.Namespace, &r.Spec.TargetRef.APIVersion, (*string)(&r.Status.Phase))
+	target := &r.Spec.TargetRef
+	intern.Each(&r.APIVersion, &r.Kind, &r.Namespace, &target.APIVersion, (*string)(&target.Kind), (*string)(&r.Status.Phase))
+	owner := metav1.OwnerReference{APIVersion: target.APIVersion, Kind: string(target.Kind), Name: target.Name, UID: target.UID}
+	if i := slices.Index(r.OwnerReferences, owner); i >= 0 {
+		r.OwnerReferences[i] = owner // The equal value shares its strings with the target.
+	}
 	for i := range r.Status.Conditions {
 		condition := &r.Status.Conditions[i]
 		intern.Each(&condition.Type, (*string)(&condition.Status), &condition.Reason, &condition.Message)
