@@ -277,7 +277,8 @@ const (
 	ReasonRolloutDeadlineExceeded = "RolloutDeadlineExceeded"
 	// ReasonStampRemoved (Failed): a tool or user keeps removing the `restartedAt` annotation from the Pod template. The message names the
 	// field managers that recently updated the workload.
-	// Do: Configure that tool to [keep the annotation](gitops.md#tools-that-revert-the-restartedat-annotation), then run `kubectl kick restart`.
+	// Do: Configure that tool to [keep the annotation](gitops.md#tools-that-revert-the-restartedat-annotation), then run
+	// `kubectl kick restart`.
 	ReasonStampRemoved = "StampRemoved"
 	// ReasonRolledBack (Failed): the workload was rolled back while the restart was in progress. KICK does not restart it again for the
 	// same change.

@@ -55,8 +55,10 @@ func parseOptions(arguments []string) (options, error) {
 		"A folder that keeps loaded clusters. A run with the same shape, chart and version of Kubernetes begins with a copy.")
 	flags.BoolVar(&o.growth, "growth", false,
 		"Measure what has to hold at every size, with the defaults. Its phases are "+strings.Join(namesOf(growthPhases), ", ")+".")
-	flags.StringVar(&o.baseline, "baseline", "", "With -growth, the JSON file of such a run on a smaller cluster, to compare the costs with.")
-	flags.IntVar(&o.sample, "sample", 300, "With -growth, how many restarts of the consumers of one change are measured once all are queued.")
+	flags.StringVar(&o.baseline, "baseline", "",
+		"With -growth, the JSON file of such a run on a smaller cluster, to compare the costs with.")
+	flags.IntVar(&o.sample, "sample", 300,
+		"With -growth, how many restarts of the consumers of one change are measured once all are queued.")
 	flags.StringVar(&o.manager, "manager", "../../bin/manager", "The manager binary to measure. It has to accept this chart's flags.")
 	flags.StringVar(&o.against, "against", "",
 		"Another manager binary. The two are measured in turn, with the defaults, and the table shows their ratios.")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -155,11 +156,11 @@ func (s *sight) String() string {
 	for _, phase := range s.phases {
 		counts[cmp.Or(string(phase), "new")]++
 	}
-	text := fmt.Sprintf("%d requests", len(s.phases))
+	parts := []string{fmt.Sprintf("%d requests", len(s.phases))}
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		text += fmt.Sprintf(", %d %s", counts[name], name)
+		parts = append(parts, fmt.Sprintf("%d %s", counts[name], name))
 	}
-	return text
+	return strings.Join(parts, ", ")
 }
 
 // requested lists those of the workloads that have a request.

@@ -67,7 +67,7 @@ func upgrades(w *world) {
 }
 
 func TestTheHistoryHasEachRestartOnce(t *testing.T) {
-	const good, failed = "Succeeded: Secret db", "RolloutFailed: Secret db"
+	const good, failed = "Succeeded: a change to Secret/db", "RolloutFailed: a change to Secret/db"
 	for name, tc := range map[string]struct {
 		story story
 		want  []string
@@ -75,7 +75,7 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 		"decided only":                {story{decides}, nil},
 		"decided, and then held back": {story{decides, freezes, decides}, nil},
 		"preempted":                   {story{decides, (*world).restartByHand, completes, answers}, nil},
-		"under way":                   {story{kicks, decides}, []string{": Secret db"}},
+		"under way":                   {story{kicks, decides}, []string{": a change to Secret/db"}},
 		"complete":                    {story{answers}, []string{good}},
 		"a crash after each step":     {story{decides, crashes, kicks, crashes, decides, crashes, completes, answers}, []string{good}},
 		"a change during the rollout": {story{kicks, completes, crashes, rotates, answers}, []string{good, good}},
@@ -84,9 +84,9 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 		"failed, and cured":           {story{kicks, sticks, decides, rotates, answers}, []string{good, failed}},
 		"cured before it failed":      {story{kicks, rotates, sticks, answers}, []string{good, failed}},
 		"a stamp written again":       {story{kicks, resets, answers}, []string{good}},
-		"a stamp removed in a freeze": {story{kicks, freezes, resets, decides}, []string{"StampRemoved: Secret db"}},
+		"a stamp removed in a freeze": {story{kicks, freezes, resets, decides}, []string{"StampRemoved: a change to Secret/db"}},
 		"written again after that":    {story{kicks, freezes, resets, decides, thaws, answers}, []string{good}},
-		"restarted over":              {story{kicks, decides, (*world).restartByHand, completes, answers}, []string{"Superseded: Secret db"}},
+		"restarted over":              {story{kicks, decides, (*world).restartByHand, completes, answers}, []string{"Superseded: a change to Secret/db"}},
 		"two waits, and none for the next restart": {
 			story{freezes, decides, thaws, func(w *world) { w.full = "full"; w.decide(); w.full = "" }, answers, rotates, answers},
 			[]string{good, good + "; waited 15s (OutsideSchedule, ConcurrencyLimit)"},
@@ -97,11 +97,11 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 		}, answers}, []string{good + "; waited 55s (RestartDenied)"}},
 		"an override whose wish is gone": {
 			story{freezes, decides, overrides, kicks, func(w *world) { w.facts.Manual = nil }, completes, decides},
-			[]string{`Succeeded: Manual alice, Secret db; waited 10s (OutsideSchedule); with override; reason: "leak"`},
+			[]string{`Succeeded: a request by alice and a change to Secret/db; waited 10s (OutsideSchedule); with override; reason: "leak"`},
 		},
 		"an ignored override, and a later change": {
 			story{func(w *world) { w.settings.OverrideUnchecked = true }, overrides, answers, rotates, answers},
-			[]string{good, `Succeeded: Manual alice, Secret db; reason: "leak"`},
+			[]string{good, `Succeeded: a request by alice and a change to Secret/db; reason: "leak"`},
 		},
 		"many sources": {story{func(w *world) {
 			for i := range 20 {

@@ -57,3 +57,17 @@ func TestAWishReplacesNeitherALaterRestartNorAWaitingOverride(t *testing.T) {
 		}
 	}
 }
+
+func TestARepeatedRedirectKeepsTheStoredReason(t *testing.T) {
+	for held, want := range map[string]string{
+		"redirected by the guard":           "redirected by the guard", // Earlier versions stored this.
+		"redirected by the restart webhook": "redirected by the restart webhook",
+		"new licence":                       "redirected by the restart webhook; earlier request by anna: new licence",
+	} {
+		waiting := &v1alpha1.KickRequest{}
+		waiting.Spec.Manual = &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(noon), RequestedBy: "anna", Reason: held}
+		if got := (Wish{By: "ben", At: noon.Add(time.Minute)}).Manual(waiting).Reason; got != want {
+			t.Errorf("after %q the reason is %q, want %q", held, got, want)
+		}
+	}
+}
