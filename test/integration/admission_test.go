@@ -101,8 +101,8 @@ var _ = Describe("The API", func() {
 				ContainSubstring("{} selects every"),
 				ContainSubstring("KickPolicy web also selects Deployment web"),
 				ContainSubstring("never open within the next 366 days"),
-				HavePrefix("spec.schedule.windows[0]: begins again"),
-				HavePrefix("spec.schedule.windows[1]: begins again"),
+				HavePrefix("spec.schedule.windows[0]: the window starts again"),
+				HavePrefix("spec.schedule.windows[1]: the window starts again"),
 				HavePrefix("spec.restart.maxQuiet: 1m0s is less than the quietPeriod of 10m0s"),
 				HavePrefix("spec.gitOps.provider: is None, but the labels or annotations of Deployment web show that ArgoCD deploys it"),
 			))

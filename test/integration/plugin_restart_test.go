@@ -36,7 +36,7 @@ var _ = Describe("The restart role", func() {
 
 		Expect(shows(ctx, restart("deploy", "-l", "app!=web")...)).To(And(
 			MatchRegexp(`deployment/late: .*; blocked for \d+h.*`+opens), ContainSubstring("deployment/free: skipped"),
-			MatchRegexp(`--override .*kick-override`)))
+			MatchRegexp(`--override, .*kick-override`)))
 		out, complaints, err := kick(ctx, restart("deploy", "gone", "free", "late", "--override")...)
 		Expect(err).To(HaveOccurred())
 		Expect(out + complaints).To(And(ContainSubstring("deployment/gone was not found in"), ContainSubstring("deployment/free is not managed"),

@@ -69,6 +69,7 @@ var _ = Describe("After a wait", Ordered, func() {
 	It("the Pods of workloads with update strategy OnDelete still run; the request ends when somebody replaces them",
 		func(ctx SpecContext) {
 			reasonOf(ctx, v1alpha1.ReasonAwaitingManualReplacement, manual...)
+			nextSecond() // A Pod from the second of the last change would count as stale.
 			for _, w := range manual {
 				for _, pod := range podsOf(ctx, w) {
 					Expect(pod.Annotations).NotTo(HaveKey(v1alpha1.RestartedAtAnnotation), "KICK deleted a Pod")

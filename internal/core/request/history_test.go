@@ -109,7 +109,7 @@ func TestTheHistoryHasEachRestartOnce(t *testing.T) {
 				w.references = append(w.references, deps.Reference{Source: source, Readers: w.references[0].Readers})
 				w.facts.Changes[source] = at(float64(50 - i))
 			}
-		}, answers}, []string{good + ", Secret 0, Secret 1, Secret 2 and 17 more"}},
+		}, answers}, []string{good + ", Secret/0, Secret/1, Secret/2 and 17 more"}},
 		"an upgrade during a wait":    {story{freezes, decides, upgrades, thaws, answers}, []string{good + "; waited 15s (OutsideSchedule)"}},
 		"an upgrade before the stamp": {story{decides, upgrades, answers}, []string{good}},
 		"an upgrade during a rollout": {story{kicks, upgrades, completes, answers}, []string{good}},
