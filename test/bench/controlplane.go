@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/kick-dev/kick/test/testbed"
 )
 
 // ControlPlane holds the CPU time of each process of the control plane.
@@ -60,4 +62,15 @@ func (b *bench) awaitControlPlane(ctx context.Context) error {
 	}
 	fmt.Fprintln(b.out, "the control plane is still busy, which slows the next phase")
 	return nil
+}
+
+// restartNodes restarts KWOK, so that its watch of Pods lasts for the next five minutes. Each new watch of KWOK begins with all Pods. With
+// tens of thousands of Pods and many rollouts, KWOK falls behind on that watch, the API server ends it, and it begins again.
+func (b *bench) restartNodes(ctx context.Context) error {
+	kwok := b.bed.Component(testbed.Kwok)
+	kwok.Stop()
+	if err := kwok.Start(ctx); err != nil {
+		return fmt.Errorf("restart KWOK: %w", err)
+	}
+	return b.awaitControlPlane(ctx)
 }

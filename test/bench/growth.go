@@ -62,6 +62,9 @@ func (r *Report) addGrowth(baseline *Report) {
 
 // singleChanges changes one Secret after the other.
 func singleChanges(ctx context.Context, b *bench) error {
+	if err := b.restartNodes(ctx); err != nil {
+		return err
+	}
 	return b.recordCost(ctx, "change", "single changes", len(b.staggered()), b.restartStaggered)
 }
 
