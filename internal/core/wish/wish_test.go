@@ -66,7 +66,7 @@ func TestARepeatedRedirectKeepsTheStoredReason(t *testing.T) {
 	} {
 		waiting := &v1alpha1.KickRequest{}
 		waiting.Spec.Manual = &v1alpha1.ManualRestart{RequestedAt: metav1.NewMicroTime(noon), RequestedBy: "anna", Reason: held}
-		if got := (Wish{By: "ben", At: noon.Add(time.Minute)}).Manual(waiting).Reason; got != want {
+		if got := (wish.Wish{By: "ben", At: noon.Add(time.Minute)}).Manual(waiting).Reason; got != want {
 			t.Errorf("after %q the reason is %q, want %q", held, got, want)
 		}
 	}
