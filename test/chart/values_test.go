@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 
@@ -125,4 +126,28 @@ func TestTheChartWorksAsADependency(t *testing.T) {
 func isCRD(o runtime.Object) bool {
 	_, ok := o.(*apiextensionsv1.CustomResourceDefinition)
 	return ok
+}
+
+// A key with nothing after its colon is null, and Helm then removes the default too. That happens when its entries are commented out.
+func TestAKeyWithoutAValueIsEmptyOrNamedInTheError(t *testing.T) {
+	chart, err := loaded()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for key, value := range chart.Values {
+		switch value.(type) {
+		case []any, map[string]any:
+		default:
+			continue
+		}
+		_, err := standard(key + ":").render(t)
+		if err != nil && !strings.Contains(err.Error(), "missing property '"+key+"'") {
+			t.Errorf("%s: %v", key, err)
+		}
+	}
+	for _, key := range []string{"watchNamespaces", "commonLabels", "podLabels", "podAnnotations"} {
+		if !reflect.DeepEqual(standard(key+":").deployment(t), standard("").deployment(t)) {
+			t.Errorf("%s without a value changes the Deployment", key)
+		}
+	}
 }

@@ -180,14 +180,14 @@ KICK's own is included so that the webhook can warn about a policy there.
 A list of the namespaces of Argo CD's control planes.
 */}}
 {{- define "kick.argoCDNamespaces" -}}
-{{- default (ternary list (list "argocd") (gt (len .Values.watchNamespaces) 0)) .Values.gitOps.argoCDNamespaces | toYaml -}}
+{{- default (ternary (list "argocd") list (empty .Values.watchNamespaces)) .Values.gitOps.argoCDNamespaces | toYaml -}}
 {{- end -}}
 
 {{/*
 Who may read the metrics: Authorized, Anyone or None.
 */}}
 {{- define "kick.metricsAccess" -}}
-{{- default (ternary "None" "Authorized" (gt (len .Values.watchNamespaces) 0)) .Values.metrics.access -}}
+{{- default (ternary "Authorized" "None" (empty .Values.watchNamespaces)) .Values.metrics.access -}}
 {{- end -}}
 
 {{- define "kick.webhookCertDir" -}}
@@ -209,11 +209,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
   "app.kubernetes.io/version" .Chart.AppVersion
   "app.kubernetes.io/managed-by" .Release.Service
 -}}
-{{- merge $own (include "kick.selectorLabels" . | fromYaml) .Values.commonLabels | toYaml -}}
+{{- merge $own (include "kick.selectorLabels" . | fromYaml) (default dict .Values.commonLabels) | toYaml -}}
 {{- end -}}
 
 {{- define "kick.podLabels" -}}
-{{- merge dict (include "kick.selectorLabels" . | fromYaml) .Values.podLabels .Values.commonLabels | toYaml -}}
+{{- merge dict (include "kick.selectorLabels" . | fromYaml) (default dict .Values.podLabels) (default dict .Values.commonLabels) | toYaml -}}
 {{- end -}}
 
 {{/*
@@ -261,7 +261,7 @@ Nine tenths of the memory limit in bytes, empty without a limit. The downward AP
 the whole limit, which the runtime would reach at the moment the kernel kills the process.
 */}}
 {{- define "kick.goMemLimit" -}}
-{{- $limit := dig "limits" "memory" "" .Values.resources | toString -}}
+{{- $limit := dig "limits" "memory" "" (default dict .Values.resources) | toString -}}
 {{- if $limit -}}
 {{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 -}}
 {{- $unit := regexFind "[A-Za-z]*$" $limit -}}

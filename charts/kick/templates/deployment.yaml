@@ -42,7 +42,7 @@ spec:
       labels:
         {{- include "kick.podLabels" . | nindent 8 }}
       annotations:
-        {{- merge (dict "kubectl.kubernetes.io/default-container" "manager") .Values.podAnnotations | toYaml | nindent 8 }}
+        {{- merge (dict "kubectl.kubernetes.io/default-container" "manager") (default dict .Values.podAnnotations) | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "kick.serviceAccountName" . | quote }}
       automountServiceAccountToken: true
