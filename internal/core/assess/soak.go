@@ -34,7 +34,8 @@ func (s subject) withSoak() *subject {
 	}
 	allBelowPartition := len(pods) == 0 && s.Rollout.Partial
 	endsAt := since.Add(length + time.Second) // The timestamps of Pods have whole seconds.
-	if length == 0 || s.Rollout.Replicas == 0 || allBelowPartition || !s.now.Before(endsAt) {
+	nothingToSoak := length == 0 || s.Rollout.Replicas == 0 || allBelowPartition
+	if nothingToSoak || !s.now.Before(endsAt) {
 		over := *s.Restart
 		over.Soaking, s.Restart = false, &over
 		return &s

@@ -232,8 +232,10 @@ func (s *subject) openManual() *v1alpha1.ManualRestart {
 
 // withdrawer names the person whose waiting restart has left the spec, empty for none.
 func (s *subject) withdrawer() string {
-	begun := s.Stage.Executing() || s.Stage.Ended()
-	if begun || s.facts.Manual != nil || !s.facts.Scope.Managed() {
+	switch {
+	case s.Stage.Executing(), s.Stage.Ended(): // It is too late.
+		return ""
+	case s.facts.Manual != nil, !s.facts.Scope.Managed():
 		return ""
 	}
 	for source := range stored.Uncovered(s.status, stored.Changes(s.status.Causes)) {

@@ -19,8 +19,10 @@ func (d decision) markLongWait(step Step) Step {
 	if stage >= stored.RollingOut {
 		status.WaitReported = false
 	}
-	waits := stage.Waiting() || stage == stored.Refused
-	if !waits || status.WaitReported || status.Ready().Reason == v1alpha1.ReasonDryRun {
+	if waits := stage.Waiting() || stage == stored.Refused; !waits {
+		return step
+	}
+	if status.WaitReported || status.Ready().Reason == v1alpha1.ReasonDryRun {
 		return step
 	}
 	longAt := d.now.Add(longWait)

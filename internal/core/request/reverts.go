@@ -17,7 +17,10 @@ func (r restart) reverts() map[deps.Source]observation.Revert {
 	reverts := maps.Clone(r.facts.Reverts)
 	maps.DeleteFunc(reverts, func(secret deps.Source, revert observation.Revert) bool {
 		spans := r.facts.Returned[secret]
-		return !revert.Older && len(spans) > 0 && freshness.ReadBefore(secret, spans[0].Since, r.facts.Pods)
+		if revert.Older || len(spans) == 0 {
+			return false
+		}
+		return freshness.ReadBefore(secret, spans[0].Since, r.facts.Pods)
 	})
 	return reverts
 }

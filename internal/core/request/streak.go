@@ -50,8 +50,11 @@ func (r restart) flapping() []deps.Source {
 			changes = []time.Time{r.Brings[source], covered[source]}
 		}
 		// The ledger has only the last few changes. The first one is no older than the opening of the request.
-		openedLate := r.since().Sub(covered[source]) >= interval
-		return openedLate || !r.Brings[source].After(covered[source]) || paused(changes, covered[source], r.now, interval)
+		if openedLate := r.since().Sub(covered[source]) >= interval; openedLate {
+			return true
+		}
+		changedSince := r.Brings[source].After(covered[source])
+		return !changedSince || paused(changes, covered[source], r.now, interval)
 	})
 }
 
