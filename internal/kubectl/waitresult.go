@@ -9,7 +9,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
-	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 )
@@ -37,24 +36,14 @@ func delivered(input explain.Input, review assess.Review, readings []facts.Readi
 		if !reading.Unreadable { // KICK may follow the source by a policy that the user may not read.
 			result.leftOut = slices.DeleteFunc(result.leftOut, func(source deps.Source) bool { return source == reading.Source })
 		}
-		if !result.excepted && lacksOtherKeys(&input.Facts, reading) {
+		otherKeysChanged := reading.LastChange.After(reading.ChangedAt)
+		if !result.excepted && otherKeysChanged && review.LacksOtherKeys(reading.Source, reading.LastChange) {
 			result.excepted = true
 			result.line = "KICK only follows the keys that the Pod template uses, but a Pod from before the last change uses other keys: " +
 				"check it with kubectl kick wait " + reading.Source.Entry()
 		}
 	}
 	return result
-}
-
-// lacksOtherKeys reports whether a Pod may lack a change that does not concern the template, under granularity Key.
-func lacksOtherKeys(known *assess.Facts, reading facts.Reading) bool {
-	template, changes := deps.Find(known.References, reading.Source), freshness.Changes{reading.Source: reading.LastChange}
-	pods := slices.DeleteFunc(slices.Clone(known.Pods), func(pod freshness.Pod) bool {
-		return !slices.ContainsFunc(pod.Fetches, func(fetch deps.Reference) bool { return fetch.Exceeds(template) })
-	})
-	line := freshness.Check(freshness.Evidence{Snapshot: freshness.Snapshot{Pods: pods}}, changes).Of(changes)[0]
-	lacks := !line.InPods || len(line.Terminating) > 0
-	return lacks && reading.LastChange.After(reading.ChangedAt)
 }
 
 // tell ends a wait that began at some time. It says nothing of a source that KICK has not checked.

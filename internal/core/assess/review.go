@@ -2,6 +2,7 @@ package assess
 
 import (
 	"slices"
+	"time"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
@@ -69,6 +70,27 @@ func onlyInPods(s *subject) (sources []deps.Source) {
 	}
 	slices.SortFunc(sources, deps.Source.Compare)
 	return slices.Compact(sources)
+}
+
+// LacksOtherKeys reports whether a Pod may lack a change of keys that it reads and the template does not. Under granularity Key such a
+// change is not among those of the workload.
+func (r Review) LacksOtherKeys(source deps.Source, changedAt time.Time) bool {
+	template := deps.Find(r.subject.facts.References, source)
+	pods := slices.DeleteFunc(slices.Clone(r.subject.facts.Pods), func(pod freshness.Pod) bool {
+		return !slices.ContainsFunc(pod.Fetches, func(fetch deps.Reference) bool { return fetch.Exceeds(template) })
+	})
+	// The workload's own evidence, such as content that has returned, is about the keys of the template.
+	changes := freshness.Changes{source: changedAt}
+	line := freshness.Check(freshness.Evidence{Snapshot: freshness.Snapshot{Pods: pods}}, changes).Of(changes)[0]
+	return !line.InPods || len(line.Terminating) > 0
+}
+
+// BringsToCrashingPods reports whether the next restart delivers a change that some crashing Pod lacks, and so may fix it.
+func (r Review) BringsToCrashingPods() bool {
+	lacksAndCrashes := func(pod freshness.Reading) bool { return pod.Ground == freshness.Older && pod.Crashing }
+	return slices.ContainsFunc(nextRestart(r.subject), func(line *freshness.Line) bool {
+		return slices.ContainsFunc(line.Readings, lacksAndCrashes)
+	})
 }
 
 // OnFirstSights reports whether a restart is due only for content that KICK found, and did not see change.

@@ -124,6 +124,14 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 		"a terminating Pod":             {[]edit{terminating}, "the termination of its old Pods", "kubectl kick wait secret/db -n shop"},
 		"a stalled request":             {[]edit{managed, stalled}, "nothing: KICK's restart is stalled (CanaryFailed)", "kubectl kick explain deployment/web -n shop"},
 		"a key that only the Pod reads": {[]edit{managed, movedKey}, "nothing: KICK only tracks the keys that the current Pod template reads", "finish the rollout of deployment/web"},
+		"a correction for Pods that crash": {
+			[]edit{managed, crashing, corrected},
+			"KICK (PodsCrashing; a newer change may fix the Pods)", "kubectl kick wait secret/db -n shop",
+		},
+		"an old Pod that crashes, and no correction": {
+			[]edit{managed, crashing, scheduled(100)},
+			"nothing: KICK's restart is stalled (PodsCrashing)", "kubectl kick explain deployment/web -n shop",
+		},
 		"a Secret that no policy can follow, readable or not": {
 			[]edit{managed, func(s *scene) { s.policiesUnseen, s.withoutSecrets = []string{"ClusterKickPolicies"}, true }},
 			"nothing: KICK does not follow Secrets", "kubectl kick restart deployment/web -n shop",

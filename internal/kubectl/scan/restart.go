@@ -84,6 +84,9 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 
 func (u *use) restartByKick(target string) Restart {
 	o, state, explain := u.owner, u.review.Rollout, "kubectl kick explain "+target
+	stalled := o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled)
+	// The request reports the crashes until the restart for a correction has begun.
+	correctionWaits := stalled && o.request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing && u.review.BringsToCrashingPods()
 	switch {
 	case o.scope.Suspended():
 		return Restart{Summary: "its policy is suspended", Remedy: explain}
@@ -95,7 +98,9 @@ func (u *use) restartByKick(target string) Restart {
 		return Restart{Summary: "it is paused", Remedy: "kubectl rollout resume " + target}
 	case state.Complete && state.Partial && len(u.review.Brings) == 0:
 		return Restart{Summary: "its rolling update partition excludes the old Pods", Remedy: "lower the partition of " + o.String()}
-	case o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled):
+	case correctionWaits:
+		return Restart{Automatic: true, Summary: "KICK (PodsCrashing; a newer change may fix the Pods)"}
+	case stalled:
 		return Restart{Summary: "KICK's restart is stalled (" + o.request.Status.Ready().Reason + ")", Remedy: explain}
 	case len(u.review.Lacked) == 0 && u.reference.Exceeds(deps.Find(o.references, u.reference.Source)):
 		return Restart{Summary: "KICK only tracks the keys that the current Pod template reads",

@@ -17,6 +17,7 @@ import (
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
 )
@@ -233,6 +234,24 @@ func stalled(s *scene) {
 	s.request = &v1alpha1.KickRequest{Status: v1alpha1.KickRequestStatus{Phase: v1alpha1.PhaseWaitingForGate, Conditions: []metav1.Condition{
 		{Type: v1alpha1.ConditionReady, Reason: v1alpha1.ReasonCanaryFailed}, {Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue},
 	}}}
+}
+
+// crashing adds a restart for an earlier change, whose Pod has crashed since.
+func crashing(s *scene) {
+	restartedByKick(s)
+	scheduled(210)(s)
+	s.web.Status = appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1}
+	s.pod.Annotations = s.web.Spec.Template.Annotations
+	container := &s.pod.Status.ContainerStatuses[0]
+	container.RestartCount, container.LastTerminationState.Terminated = 3, &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: second(300)}
+	container.State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
+	s.request.Status.CurrentRollout.StartedAt = metav1.NewMicroTime(at(200.6))
+	s.request.Status.Conditions = stored.Conditions(v1alpha1.PhaseExecuting, v1alpha1.ReasonPodsCrashing)
+}
+
+func corrected(s *scene) {
+	s.record.ChangedAt, s.record.LastWrite, s.secret.ManagedFields[1].Time = at(998.5), at(998), new(second(998))
+	s.record.Keys = observation.KeysOf(observation.KeyRecord{Name: "password", ChangedAt: at(998.5)})
 }
 
 // restartedByKick adds a restart in the second of the change, whose request is yet to end.
