@@ -151,8 +151,10 @@ func (w *Watch) update(ctx context.Context, change func()) {
 	switch after.State {
 	case Readable:
 		log.Info("watching")
-	case Absent, Forbidden:
+	case Absent:
 		log.Info("not watching an optional resource", "reason", after.Message)
+	case Forbidden: // The API server's answer names the account and the exact permission.
+		log.Info("not watching an optional resource", "reason", after.Message, "error", w.Refusal())
 	case Pending:
 	}
 	if w.kind.Turned != nil {
