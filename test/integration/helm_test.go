@@ -45,9 +45,9 @@ func kickPods(home string) []testbed.PodProcess {
 }
 
 // configureKick sets values of KICK's release and waits until the old replicas are gone.
-func configureKick(ctx context.Context, values string) {
+func configureKick(ctx context.Context, values string, flags ...string) {
 	GinkgoHelper()
-	output, err := upgradeKick(ctx, values)
+	output, err := upgradeKick(ctx, values, flags...)
 	Expect(err).NotTo(HaveOccurred(), output)
 	manager := &appsv1.Deployment{ObjectMeta: metadata(kickNamespace, release)}
 	refresh(ctx, manager)
@@ -55,10 +55,13 @@ func configureKick(ctx context.Context, values string) {
 }
 
 // upgradeKick sets values of KICK's release.
-func upgradeKick(ctx context.Context, values string) (string, error) {
-	return bed.Helm(ctx, "upgrade", release, chart, "--namespace", kickNamespace, "--reuse-values", "--set", values,
+func upgradeKick(ctx context.Context, values string, flags ...string) (string, error) {
+	arguments := []string{
+		"upgrade", release, chart, "--namespace", kickNamespace, "--reuse-values", "--set", values,
 		// Other specs have edited the registration of the webhooks, which Helm then leaves to them otherwise.
-		"--force-conflicts", "--wait", "--timeout", "3m")
+		"--force-conflicts", "--wait", "--timeout", "3m",
+	}
+	return bed.Helm(ctx, append(arguments, flags...)...)
 }
 
 // install installs KICK into a namespace, and uninstalls it after the spec. The values are YAML.

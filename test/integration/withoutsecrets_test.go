@@ -92,7 +92,9 @@ var _ = Describe("KICK without Secrets", func() {
 
 	It("works in some namespaces only", longStory, func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
-		DeferCleanup(func(ctx SpecContext) { configureKick(ctx, "followSecrets=true,watchNamespaces=null") }, NodeTimeout(patience*2))
+		DeferCleanup(func(ctx SpecContext) {
+			configureKick(ctx, "followSecrets=true", "--set-json=watchNamespaces=[]") // With --reuse-values, null keeps the old list.
+		}, NodeTimeout(patience*2))
 		configureKick(ctx, "followSecrets=false,watchNamespaces={"+namespace+"}")
 		since := bed.Audit().Mark()
 		settings, w := configMap(namespace, "settings", "1"), deployment(namespace, "web", envFromSecret("db"), envFromConfigMap("settings"))
