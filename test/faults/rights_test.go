@@ -67,9 +67,10 @@ func TestARightIsMissing(t *testing.T) {
 	installGitOps(t)
 	m := newReplica(t, "manager")
 	w := newTried(t, m)
-	all := append(
-		rightsIn(t, kickUser, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}}),
-		rightsIn(t, kickUser, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: ownNamespace, Name: roleName}})...)
+	wide := rightsIn(t, kickUser, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: roleName}})
+	own := rightsIn(t, kickUser, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: ownNamespace, Name: roleName}})
+	// The Role repeats some rights for installations with a smaller ClusterRole. Taking those from the Role takes nothing away.
+	all := slices.Concat(wide, slices.DeleteFunc(own, func(r right) bool { return slices.ContainsFunc(wide, r.within) }))
 	var needless []string
 	for i, missing := range all {
 		if !sampled(i, 6) {

@@ -39,6 +39,11 @@ func (r right) String() string {
 	return strings.TrimSuffix(fmt.Sprintf("%s %s %s.%s", kind, r.verb, r.resource, r.group), ".")
 }
 
+// within reports whether another right includes this one.
+func (r right) within(other right) bool {
+	return len(other.names) == 0 && r.group == other.group && r.resource == other.resource && r.verb == other.verb
+}
+
 // rulesOf are the rules of a role.
 func rulesOf(role client.Object) *[]rbacv1.PolicyRule {
 	if role, ok := role.(*rbacv1.ClusterRole); ok {
