@@ -35,6 +35,7 @@ func merge(ctx context.Context, object client.Object, format string, args ...any
 // adoptAll lets the Deployments of the Secret db roll out, and then adopts them under a policy.
 func adoptAll(ctx context.Context, policy *v1alpha1.KickPolicy, all ...*appsv1.Deployment) error {
 	err := create(ctx, secret(policy.Namespace, "db", "before"))
+	nextSecond() // A Pod from the second of an optional source may have started without it, and KICK would restart that Pod.
 	for _, d := range all {
 		err = errors.Join(err, create(ctx, d), poll.Until(ctx, patience, func() error {
 			return errors.Join(markUnready(ctx, d, "null"), rolledOut(ctx, d))
