@@ -10,11 +10,11 @@ import (
 )
 
 // withCertificate adds the certificate that the stale Pods run on.
-func withCertificate(a Assessment, stale freshness.Changes) Assessment {
+func withCertificate(a Assessment, stale freshness.Lines) Assessment {
 	s := a.subject
 	renewals := s.facts.Renewals
-	for _, source := range stale.Newest() {
-		running := runningCertificate(s, source)
+	for _, line := range stale {
+		running := runningCertificate(s, line)
 		if running == nil {
 			continue
 		}
@@ -30,13 +30,20 @@ func withCertificate(a Assessment, stale freshness.Changes) Assessment {
 	return a
 }
 
-// runningCertificate returns the oldest certificate of a source that a Pod may run on, nil for none.
-func runningCertificate(s *subject, source deps.Source) *v1alpha1.RunningCertificate {
-	held, pods := s.facts.Renewals[source], s.facts.Pods
+// runningCertificate returns the oldest certificate of a changed source that a Pod may run on, nil for none.
+func runningCertificate(s *subject, change *freshness.Line) *v1alpha1.RunningCertificate {
+	source, pods := change.Source, s.facts.Pods
+	held := s.facts.Renewals[source]
 	if len(held) == 0 {
 		return nil
 	}
-	for len(held) > 1 && !freshness.ReadBefore(source, held[1].Since, pods) {
+	lacked := func(renewal observation.Certificate) bool {
+		if renewal.Since.Equal(change.ChangedAt) { // The check also doubts a Pod from the second of the renewal.
+			return !change.InPods
+		}
+		return freshness.ReadBefore(source, renewal.Since, pods)
+	}
+	for len(held) > 1 && !lacked(held[1]) {
 		held = held[1:]
 	}
 	if known := s.status.Certificate; known != nil && source == (deps.Source{Kind: known.Kind, Name: known.Name}) {

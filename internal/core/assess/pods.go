@@ -23,7 +23,7 @@ func unlessFresh(s *subject, waiting Situation) Assessment {
 	case len(stale) == 0:
 		return upToDate(s, s.Changes, NoRestartNeeded)
 	case waiting == Paused:
-		return withCertificate(s.is(waiting), stale.Changes())
+		return withCertificate(s.is(waiting), stale)
 	default:
 		return s.is(waiting)
 	}
@@ -36,7 +36,7 @@ func needsRestart(a Assessment, stale freshness.Lines) Assessment {
 	if len(stored.Wish(a.Manual).Without(freshness.Coverage{Changes: a.Brings})) > 0 {
 		a.Manual = nil // The Pods are younger than the manual restart. A restart for other changes must not use its override.
 	}
-	return withCertificate(a, a.Brings)
+	return withCertificate(a, stale)
 }
 
 func failing(pod freshness.Reading) bool { return pod.Failing }
