@@ -284,9 +284,7 @@ func TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn(t *testing.T) {
 	must(t, err)
 	present.Annotations = map[string]string{"moved": "on"}
 	must(t, k8s.Update(t.Context(), present))
-	m.Proxy.Record()
-	m.Proxy.Disarm(fails)
-	eventually(t, func() error {
+	triesAgain := func() error {
 		exchanges := m.Proxy.Recorded()
 		m.Proxy.Record()
 		for _, e := range exchanges {
@@ -298,7 +296,12 @@ func TestARestartOnRecordIsNotWrittenOnceTheRequestHasMovedOn(t *testing.T) {
 			}
 		}
 		return errors.New("the restart was not tried again")
-	})
+	}
+	// A try that stored its status before the request moved on may still write its restart. The first conflict shows that it has ended.
+	m.Proxy.Record()
+	eventually(t, triesAgain)
+	m.Proxy.Disarm(fails)
+	eventually(t, triesAgain)
 	m.Proxy.Mute("")
 	f.check(t)
 }
