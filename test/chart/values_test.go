@@ -145,7 +145,7 @@ func TestAKeyWithoutAValueIsEmptyOrNamedInTheError(t *testing.T) {
 			t.Errorf("%s: %v", key, err)
 		}
 	}
-	for _, key := range []string{"watchNamespaces", "commonLabels", "podLabels", "podAnnotations"} {
+	for _, key := range []string{"watchNamespaces", "commonLabels", "podLabels", "podAnnotations", "certManager"} {
 		if !reflect.DeepEqual(standard(key+":").deployment(t), standard("").deployment(t)) {
 			t.Errorf("%s without a value changes the Deployment", key)
 		}

@@ -97,7 +97,7 @@ true
 An upgrade with --reuse-values may lack the value.
 */}}
 {{- define "kick.certManagerUse" -}}
-{{- default "Auto" .Values.certManager.use -}}
+{{- default "Auto" (.Values.certManager).use -}}
 {{- end -}}
 
 {{/*
@@ -303,7 +303,7 @@ Refuses conflicting values before anything is installed.
 {{- if and (gt (int .Values.replicas) 1) (not .Values.leaderElection.enabled) -}}
 {{- fail (printf "replicas: %d needs leaderElection.enabled: true, because two managers without a leader would restart workloads twice." (int .Values.replicas)) -}}
 {{- end -}}
-{{- if and (include "kick.selfSigns" .) .Values.certManager.issuerRef -}}
+{{- if and (include "kick.selfSigns" .) (.Values.certManager).issuerRef -}}
 {{- if eq (include "kick.certManagerUse" .) "Never" -}}
 {{- fail "certManager.issuerRef needs cert-manager, but certManager.use is Never: remove one of the two values." -}}
 {{- end -}}

@@ -1,5 +1,5 @@
 {{- if include "kick.usesCertManager" . }}
-{{- if not .Values.certManager.issuerRef }}
+{{- if not (.Values.certManager).issuerRef }}
 # The API server trusts this long-lived CA. So a renewal of the serving certificate concerns only the Pods,
 # which load the new certificate while the old one is still valid.
 apiVersion: cert-manager.io/v1
@@ -59,8 +59,8 @@ metadata:
 spec:
   secretName: {{ include "kick.webhookSecretName" . }}
   issuerRef:
-    {{- if .Values.certManager.issuerRef }}
-    {{- merge dict .Values.certManager.issuerRef (dict "group" "cert-manager.io" "kind" "Issuer") | toYaml | nindent 4 }}
+    {{- if (.Values.certManager).issuerRef }}
+    {{- merge dict (.Values.certManager).issuerRef (dict "group" "cert-manager.io" "kind" "Issuer") | toYaml | nindent 4 }}
     {{- else }}
     group: cert-manager.io
     kind: Issuer

@@ -128,7 +128,11 @@ func TestWhatWouldRestartThePods(t *testing.T) {
 			[]edit{managed, crashing, corrected},
 			"KICK (PodsCrashing; a newer change may fix the Pods)", "kubectl kick wait secret/db -n shop",
 		},
-		"an old Pod that crashes, and no correction": {
+		"a newer change that only a running Pod lacks": {
+			[]edit{managed, crashing, scheduled(210), corrected},
+			"nothing: KICK's restart is stalled (PodsCrashing)", "kubectl kick explain deployment/web -n shop",
+		},
+		"an old Pod beside crashes, and no correction": {
 			[]edit{managed, crashing, scheduled(100)},
 			"nothing: KICK's restart is stalled (PodsCrashing)", "kubectl kick explain deployment/web -n shop",
 		},
