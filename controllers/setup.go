@@ -21,6 +21,7 @@ import (
 	"github.com/kick-dev/kick/controllers/policies"
 	"github.com/kick-dev/kick/controllers/queue"
 	"github.com/kick-dev/kick/controllers/restarts"
+	"github.com/kick-dev/kick/internal/cluster/apiserver"
 	"github.com/kick-dev/kick/internal/cluster/budget"
 	"github.com/kick-dev/kick/internal/cluster/csi"
 	"github.com/kick-dev/kick/internal/cluster/departure"
@@ -140,8 +141,12 @@ func SetupWithManager(mgr ctrl.Manager, options Options) error {
 	departures := departure.NewWatcher(metadataClient, clock.RealClock{})
 	mounts := csi.NewCache(optionalKinds, options.WatchNamespaces, options.Clock.Now)
 	argoRollouts := rollouts.NewCache(optionalKinds, options.WatchNamespaces)
+	brief, err := apiserver.BriefUpdates(mgr.GetClient(), mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return err
+	}
 	c := New(Cluster{
-		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, Departures: departures,
+		Client: brief, Live: mgr.GetAPIReader(), Owners: owners, Budgets: budgets, Departures: departures,
 		Recorder: mgr.GetEventRecorder("kick"), Registry: metrics.Registry, Clock: clock.RealClock{},
 		Mounts: mounts, Rollouts: argoRollouts,
 	}, options)

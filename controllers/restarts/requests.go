@@ -150,8 +150,7 @@ func newer(a, b *v1alpha1.KickRequest) bool {
 func (c *Controller) saveStatus(
 	ctx context.Context, old *v1alpha1.KickRequest, status v1alpha1.KickRequestStatus,
 ) (*v1alpha1.KickRequest, error) {
-	changed := old.DeepCopy()
-	changed.Status = status
+	changed := &v1alpha1.KickRequest{ObjectMeta: *old.ObjectMeta.DeepCopy(), Spec: *old.Spec.DeepCopy(), Status: *status.DeepCopy()}
 	// An update is cheaper for the API server than a patch, which it applies to the text of the whole object.
 	err := c.Client.Status().Update(ctx, changed, client.FieldOwner(v1alpha1.FieldManager))
 	if unanswered(err) {

@@ -128,8 +128,13 @@ type virtualClock struct {
 	now func() time.Time
 }
 
-func (v virtualClock) Now() time.Time                  { return v.now() }
-func (v virtualClock) Since(t time.Time) time.Duration { return v.now().Sub(t) }
+// Now has nanoseconds, as a real clock does. They stay below the microsecond, which is the step of the model.
+func (v virtualClock) Now() time.Time {
+	now := v.now().Truncate(time.Microsecond)
+	return now.Add(time.Duration(now.Unix() % 1000))
+}
+
+func (v virtualClock) Since(t time.Time) time.Duration { return v.Now().Sub(t) }
 
 // RoundTrip answers with the date of the API server.
 func (c *cluster) RoundTrip(*http.Request) (*http.Response, error) {

@@ -50,7 +50,21 @@ func (j *judge) decided(m *manager, made restarts.Decision) {
 	}
 	j.waitsRightly(d)
 	j.repeatable(d)
+	j.storable(d)
 	j.explained(d)
+}
+
+// storable checks that storing a status changes nothing in it, such as a fraction of a second. KICK goes on with the status that it has
+// sent, and another replica with the stored one.
+func (j *judge) storable(d *decision) {
+	var stored v1alpha1.KickRequestStatus
+	encoded, err := json.Marshal(d.Step.Status)
+	if err == nil {
+		err = json.Unmarshal(encoded, &stored)
+	}
+	if err != nil || !equality.Semantic.DeepEqual(d.Step.Status, stored) {
+		j.fail("storing the status of %s changes it: %v (-sent +stored):\n%s", d.w.key, err, cmp.Diff(d.Step.Status, stored))
+	}
 }
 
 // repeatable checks that the same facts lead to the same step once its status is stored.

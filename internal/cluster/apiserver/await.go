@@ -1,4 +1,4 @@
-// Package apiserver waits for an API server that is unreachable or not ready yet.
+// Package apiserver waits for an API server that is unreachable or not ready yet, and asks it for brief answers to updates.
 package apiserver
 
 import (

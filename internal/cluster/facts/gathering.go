@@ -90,7 +90,7 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 		g.Facts.Checked.Through = g.Facts.CreatedAt
 	}
 	if g.Sighting.shows(g.Workload) {
-		g.Facts.ProgressedAt = g.Now().Add(-g.Local.Since(g.Sighting.progressedAt))
+		g.Facts.ProgressedAt = g.Now().Add(-g.Local.Since(g.Sighting.progressedAt).Round(time.Microsecond))
 	}
 	g.inspection = g.Scopes.Workloads.Inspect(g.Workload)
 	if err := g.observeSources(ctx); err != nil {

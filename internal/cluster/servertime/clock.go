@@ -35,8 +35,10 @@ type Clock struct {
 func New(local clock.PassiveClock) *Clock { return &Clock{local: local} }
 
 // Now is the present time on the API server's clock, to about a second when the clocks disagree and as exact as the
-// local clock when they agree.
-func (c *Clock) Now() time.Time { return c.local.Now().Add(time.Duration(c.offset.Load())) }
+// local clock when they agree. It has whole microseconds, as the API stores them.
+func (c *Clock) Now() time.Time {
+	return c.local.Now().Add(time.Duration(c.offset.Load())).Truncate(time.Microsecond)
+}
 
 // AfterAnswers is Now, but later than the date of the last answer. A write that an answer has shown is then never dated before a Pod
 // that was created earlier, even if the local clock is a little behind.
