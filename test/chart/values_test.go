@@ -2,6 +2,7 @@ package chart
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -128,22 +129,37 @@ func isCRD(o runtime.Object) bool {
 	return ok
 }
 
+// refusedByManager are flags that a missing number would become.
+var refusedByManager = []string{"--workers=0", "--kube-api-burst=0"}
+
 // A key with nothing after its colon is null, and Helm then removes the default too. That happens when its entries are commented out.
 func TestAKeyWithoutAValueIsEmptyOrNamedInTheError(t *testing.T) {
 	chart, err := loaded()
 	if err != nil {
 		t.Fatal(err)
 	}
+	check := func(values, key string) {
+		if _, err := standard(values).render(t); err != nil {
+			if !strings.Contains(err.Error(), "missing property '"+key+"'") {
+				t.Errorf("%s: %v", values, err)
+			}
+			return
+		}
+		for _, argument := range standard(values).deployment(t).Spec.Template.Spec.Containers[0].Args {
+			if strings.HasSuffix(argument, "=") || slices.Contains(refusedByManager, argument) {
+				t.Errorf("%s gives the manager %s", values, argument)
+			}
+		}
+	}
 	for key, value := range chart.Values {
-		switch value.(type) {
-		case []any, map[string]any:
-		default:
-			continue
+		check(key+":", key)
+		section, _ := value.(map[string]any)
+		for inner := range section {
+			check(key+": {"+inner+": }", inner)
 		}
-		_, err := standard(key + ":").render(t)
-		if err != nil && !strings.Contains(err.Error(), "missing property '"+key+"'") {
-			t.Errorf("%s: %v", key, err)
-		}
+	}
+	if _, err := standard("webhook: {enabled: false, guard: }").render(t); err != nil {
+		t.Errorf("without the webhook, the guard needs no value: %v", err)
 	}
 	for _, key := range []string{"watchNamespaces", "commonLabels", "podLabels", "podAnnotations", "certManager"} {
 		if !reflect.DeepEqual(standard(key+":").deployment(t), standard("").deployment(t)) {
