@@ -1,8 +1,6 @@
 package assess
 
 import (
-	"time"
-
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -39,25 +37,20 @@ func runningCertificate(s *subject, change *freshness.Line) *v1alpha1.RunningCer
 	if len(held) == 0 {
 		return nil
 	}
-	known := s.status.Certificate
-	ofSource := known != nil && source == (deps.Source{Kind: known.Kind, Name: known.Name})
-	onRecord := func(c observation.Certificate) bool { return ofSource && known.EndsAt.Time.Equal(c.EndsAt) }
-	lacked := func(before, renewal observation.Certificate) bool {
-		switch {
-		case renewal.Since.Equal(change.ChangedAt): // The check also doubts a Pod from the second of the renewal.
+	lacked := func(renewal observation.Certificate) bool {
+		if renewal.Since.Equal(change.ChangedAt) { // The check also doubts a Pod from the second of the renewal.
 			return !change.InPods
-		case onRecord(before): // A later change does not end that doubt.
-			return freshness.ReadBefore(source, renewal.Since.Add(time.Second), pods)
-		default:
-			return freshness.ReadBefore(source, renewal.Since, pods)
 		}
+		return freshness.ReadBefore(source, renewal.Since, pods)
 	}
-	for len(held) > 1 && !lacked(held[0], held[1]) {
+	for len(held) > 1 && !lacked(held[1]) {
 		held = held[1:]
 	}
-	olderThanLedger := ofSource && freshness.ReadBefore(source, held[0].Since, pods)
-	if olderThanLedger || onRecord(held[0]) {
-		return known // It also says whether KICK has warned.
+	if known := s.status.Certificate; known != nil && source == (deps.Source{Kind: known.Kind, Name: known.Name}) {
+		olderThanLedger := freshness.ReadBefore(source, held[0].Since, pods)
+		if olderThanLedger || known.EndsAt.Time.Equal(held[0].EndsAt) {
+			return known // It also says whether KICK has warned.
+		}
 	}
 	if held[0].EndsAt.IsZero() {
 		return nil

@@ -4,8 +4,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -27,17 +25,12 @@ func TestAStalePodRunsOnTheCertificateBeforeTheRenewalThatItLacks(t *testing.T) 
 	for name, tc := range map[string]struct {
 		scheduled, changed time.Time
 		runsOn             int
-		// recorded is the certificate that the status names already.
-		recorded *observation.Certificate
 	}{
-		"before both renewals":                      {noon.Add(-time.Hour - time.Second), held[2].Since, 0, nil},
-		"in the second of an earlier renewal":       {noon.Add(-time.Hour), held[2].Since, 1, nil},
-		"in the second before the last renewal":     {noon.Add(-time.Second), held[2].Since, 1, nil},
-		"in the second of the last renewal":         {noon, held[2].Since, 1, nil},
-		"between it and a change of another key":    {noon.Add(time.Second), noon.Add(time.Minute), 2, nil},
-		"its second, doubted before that change":    {noon, noon.Add(time.Minute), 1, &held[1]},
-		"a doubted second, and a second renewal":    {noon.Add(-time.Hour), held[2].Since, 0, &held[0]},
-		"after the renewal, replacing one in doubt": {noon.Add(time.Second), noon.Add(time.Minute), 2, &held[1]},
+		"before both renewals":                   {noon.Add(-time.Hour - time.Second), held[2].Since, 0},
+		"in the second of an earlier renewal":    {noon.Add(-time.Hour), held[2].Since, 1},
+		"in the second before the last renewal":  {noon.Add(-time.Second), held[2].Since, 1},
+		"in the second of the last renewal":      {noon, held[2].Since, 1},
+		"between it and a change of another key": {noon.Add(time.Second), noon.Add(time.Minute), 2},
 	} {
 		facts := Facts{
 			Scope: policy.Scope{Policies: []policy.Policy{all}}, References: []deps.Reference{tls},
@@ -46,11 +39,7 @@ func TestAStalePodRunsOnTheCertificateBeforeTheRenewalThatItLacks(t *testing.T) 
 		}
 		facts.Changes = freshness.Changes{tls.Source: tc.changed}
 		facts.Renewals = map[deps.Source][]observation.Certificate{tls.Source: held}
-		status := v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}
-		if tc.recorded != nil {
-			status.Certificate = &v1alpha1.RunningCertificate{Kind: v1alpha1.Secret, Name: "tls", EndsAt: metav1.NewTime(tc.recorded.EndsAt)}
-		}
-		got := Of(&status, &facts, time.Hour, noon.Add(time.Hour))
+		got := Of(&v1alpha1.KickRequestStatus{Phase: v1alpha1.PhasePending}, &facts, time.Hour, noon.Add(time.Hour))
 		want, renews := held[tc.runsOn].EndsAt, tc.runsOn < len(held)-1
 		if got.Certificate == nil || !got.Certificate.EndsAt.Time.Equal(want) || got.Renews != renews {
 			t.Errorf("a Pod from %s: runs on %+v, renews %t; want the end %s, renews %t", name, got.Certificate, got.Renews, want, renews)
