@@ -5,8 +5,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // Rollout describes the current or most recent rollout of a KickRequest. KICK later uses this record to determine which changes the Pods
 // have. It is not the Rollout resource of Argo Rollouts.
 type Rollout struct {
-	// stamp is the value that KICK sets to trigger the restart: the restartedAt annotation (RFC 3339 with nanoseconds), or spec.restartAt
-	// of an Argo Rollout. It is empty if the Pods were up to date without a restart by KICK.
+	// stamp is the value that KICK sets to trigger the restart: the restartedAt annotation (RFC 3339 with a fraction of a second), or
+	// spec.restartAt of an Argo Rollout. It is empty if the Pods were up to date without a restart by KICK.
 	//
 	// +optional
 	Stamp string `json:"stamp,omitempty"`

@@ -789,8 +789,8 @@ spec:
                     type: boolean
                   stamp:
                     description: |-
-                      stamp is the value that KICK sets to trigger the restart: the restartedAt annotation (RFC 3339 with nanoseconds), or spec.restartAt
-                      of an Argo Rollout. It is empty if the Pods were up to date without a restart by KICK.
+                      stamp is the value that KICK sets to trigger the restart: the restartedAt annotation (RFC 3339 with a fraction of a second), or
+                      spec.restartAt of an Argo Rollout. It is empty if the Pods were up to date without a restart by KICK.
                     type: string
                   startedAt:
                     description: |-

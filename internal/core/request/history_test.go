@@ -143,7 +143,8 @@ func TestTheHistoryKeepsTheLastTenRestartsInTwoKilobytes(t *testing.T) {
 		t.Fatalf("%d restarts in %d bytes, error %v", len(w.status.History), len(encoded), err)
 	}
 	for i, record := range w.status.History {
-		if got, want := record.StartedAt.Format(time.RFC3339Nano), w.stamps[11-i]; got != want {
+		stamped, _ := time.Parse(time.RFC3339Nano, w.stamps[11-i])
+		if got, want := record.StartedAt.Time, stamped.Truncate(time.Microsecond); !got.Equal(want) {
 			t.Errorf("restart %d is of %s, want %s", i, got, want)
 		}
 	}

@@ -180,13 +180,15 @@ func (r restart) retry() Step {
 	return Step{Status: status, Stamp: r.Restart.Stamp}
 }
 
-// newStamp is the present time, except for an Argo Rollout. It differs from the present stamp, which would roll nothing.
+// newStamp is the present time, except for an Argo Rollout. It differs from the present stamp, which would roll nothing. It has a
+// fraction of a second, which tells it from the stamps of kubectl.
 func (r restart) newStamp() string {
 	if r.Rollout.Evicts {
 		return argo.NextStamp(r.Changes.Latest(), r.now, r.facts.Stamp, ptr.Deref(r.Restart, v1alpha1.Rollout{}).Stamp)
 	}
-	if stamp := r.now.UTC().Format(time.RFC3339Nano); stamp != r.facts.Stamp {
-		return stamp
+	at := r.now.UTC()
+	for at.Nanosecond() == 0 || at.Format(time.RFC3339Nano) == r.facts.Stamp {
+		at = at.Add(time.Nanosecond)
 	}
-	return r.now.UTC().Add(time.Nanosecond).Format(time.RFC3339Nano)
+	return at.Format(time.RFC3339Nano)
 }

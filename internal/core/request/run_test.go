@@ -37,6 +37,7 @@ type run struct {
 func newRun(t *testing.T, rolloutSeconds int) *run {
 	t.Helper()
 	w := newWorld(t)
+	w.now = w.now.Add(time.Millisecond) // On a full second, a stamp is a nanosecond later, and its interval ends after a tick.
 	w.manage(false, v1alpha1.Restart{
 		QuietPeriod: lasting(5 * time.Second), MaxQuiet: lasting(time.Minute), MinInterval: lasting(30 * time.Second),
 		RolloutDeadline: lasting(15 * time.Minute),

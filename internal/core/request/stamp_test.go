@@ -214,9 +214,17 @@ func TestARefusedStampIsSaidAndTriedAgainSlowly(t *testing.T) {
 
 func TestTheStampIsNeverTheOneOnTheTemplate(t *testing.T) {
 	w := newWorld(t)
+	w.now = w.now.Add(time.Millisecond)
 	w.facts.Stamp = w.now.Format(time.RFC3339Nano)
 	if step := w.decide(); step.Stamp == w.facts.Stamp || step.Stamp == "" {
 		t.Errorf("stamp %q would roll nothing", step.Stamp)
+	}
+}
+
+func TestTheStampHasAFractionEvenOnAFullSecond(t *testing.T) {
+	stamp := newWorld(t).decide().Stamp
+	if at, err := time.Parse(time.RFC3339Nano, stamp); err != nil || at.Nanosecond() == 0 {
+		t.Errorf("stamp %q looks like one of kubectl: %v", stamp, err)
 	}
 }
 
