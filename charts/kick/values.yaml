@@ -145,8 +145,8 @@ tracing:
 
 # Rate limits for requests to the API server.
 kubeAPI:
-  # Flag --kube-api-qps: sustained requests per second for each kind of object. The limit is a safety net: API
-  # Priority and Fairness protects other clients.
+  # Flag --kube-api-qps: sustained requests per second for each kind of object. Reads, updates and other writes
+  # may each count separately. The limit is a safety net: API Priority and Fairness protects other clients.
   qps: 500
   # Flag --kube-api-burst: the maximum burst of requests to the API server, for each kind of object.
   burst: 1000

@@ -158,8 +158,10 @@ func TestAKeyWithoutAValueIsEmptyOrNamedInTheError(t *testing.T) {
 			check(key+": {"+inner+": }", inner)
 		}
 	}
-	if _, err := standard("webhook: {enabled: false, guard: }").render(t); err != nil {
-		t.Errorf("without the webhook, the guard needs no value: %v", err)
+	for _, values := range []string{"webhook: {enabled: false, guard: }", "workers:", "kubeAPI: {burst: }"} {
+		if _, err := standard(values).render(t); err != nil {
+			t.Errorf("%s needs no value: %v", values, err)
+		}
 	}
 	for _, key := range []string{"watchNamespaces", "commonLabels", "podLabels", "podAnnotations", "certManager"} {
 		if !reflect.DeepEqual(standard(key+":").deployment(t), standard("").deployment(t)) {

@@ -98,7 +98,9 @@ spec:
         {{- with .Values.historyTTL }}
         - --history-ttl={{ . }}
         {{- end }}
-        - --workers={{ int .Values.workers }}
+        {{- with .Values.workers }}
+        - --workers={{ int . }}
+        {{- end }}
         - --max-concurrent-restarts={{ int .Values.maxConcurrentRestarts }}
         - --argocd-namespaces={{ join "," (include "kick.argoCDNamespaces" . | fromYamlArray) }}
         {{- with .Values.gitOps.argoCDLocalDestinations }}
@@ -117,7 +119,9 @@ spec:
         - --otlp-traces-endpoint={{ . }}
         {{- end }}
         - --kube-api-qps={{ .Values.kubeAPI.qps }}
-        - --kube-api-burst={{ int .Values.kubeAPI.burst }}
+        {{- with .Values.kubeAPI.burst }}
+        - --kube-api-burst={{ int . }}
+        {{- end }}
         {{- if eq (include "kick.metricsAccess" .) "None" }}
         - --metrics-bind-address=0
         {{- else }}
