@@ -4,6 +4,8 @@ package integration
 
 import (
 	"context"
+	"net/http"
+	"net/http/httputil"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -16,16 +18,32 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/apiserver"
 )
 
+// lastAnswer is a transport that keeps the last response as text.
+type lastAnswer struct {
+	next http.RoundTripper
+	text []byte
+}
+
+func (a *lastAnswer) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := a.next.RoundTrip(request)
+	if err == nil {
+		a.text, err = httputil.DumpResponse(response, true)
+	}
+	return response, err
+}
+
 var _ = Describe("An update that asks for a brief answer", onEveryVersion, func() {
 	var (
 		brief  client.Client
 		ledger *v1alpha1.KickLedger
+		answer *lastAnswer
 	)
 	BeforeEach(func(ctx context.Context) {
 		config := bed.RESTConfig()
 		connections, err := rest.HTTPClientFor(config)
 		Expect(err).NotTo(HaveOccurred())
-		brief, err = apiserver.BriefUpdates(k8s, config, connections)
+		answer = &lastAnswer{next: connections.Transport}
+		brief, err = apiserver.BriefUpdates(k8s, config, &http.Client{Transport: answer})
 		Expect(err).NotTo(HaveOccurred())
 		ledger = &v1alpha1.KickLedger{ObjectMeta: metav1.ObjectMeta{Namespace: newNamespace(ctx), Name: "shop"}, SourceNamespace: "shop"}
 		create(ctx, ledger)
@@ -36,6 +54,7 @@ var _ = Describe("An update that asks for a brief answer", onEveryVersion, func(
 			ledger.Records = []v1alpha1.SourceRecord{{Kind: v1alpha1.Secret, Name: name}}
 			Expect(brief.Update(ctx, ledger, client.FieldOwner("writer"))).To(Succeed())
 		}
+		Expect(string(answer.text)).To(And(ContainSubstring("PartialObjectMetadata"), Not(ContainSubstring("queue"))))
 		var stored v1alpha1.KickLedger
 		Expect(k8s.Get(ctx, client.ObjectKeyFromObject(ledger), &stored)).To(Succeed())
 		Expect(stored.ResourceVersion).To(Equal(ledger.ResourceVersion))
