@@ -56,7 +56,16 @@ func (e Exemptions) cover(user authenticationv1.UserInfo) bool {
 
 // Handle implements admission.Handler.
 func (g *guard) Handle(ctx context.Context, request admission.Request) admission.Response {
-	return g.review(ctx, request, func(decision verdict, _ *edit) admission.Response { return answer(decision, request) })
+	return g.review(ctx, request, func(decision verdict, _ *edit) admission.Response {
+		response := answer(decision, request)
+		if response.Allowed {
+			return response
+		}
+		if advice := g.freezeAdvice(ctx, request); advice != "" {
+			response.Result.Message += "\n" + advice
+		}
+		return response
+	})
 }
 
 // review judges a write and passes the verdict to respond. The edit may be nil for a write that is allowed.

@@ -107,7 +107,8 @@ func (w *requestWrite) restartFaults(ctx context.Context) field.ErrorList {
 		old: w.old.Spec.Manual, asked: *asked, writer: w.writer.Username, now: w.clock.Now(),
 		mayOverride: asked.Override && w.may(ctx, verbOverride),
 	}
-	return slices.Concat(faults, validateManual(manual), w.clusterOverrideFaults(ctx, manualPath, asked.Override, asked.ClusterOverride))
+	return slices.Concat(faults, validateManual(manual),
+		w.clusterOverrideFaults(ctx, manualPath, asked.Override, asked.ClusterOverride), w.overrideSuspendFaults(ctx, asked))
 }
 
 // targetFaults compares the target with the workload of that name.

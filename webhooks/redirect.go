@@ -44,6 +44,9 @@ func (r *redirector) Handle(ctx context.Context, written admission.Request) admi
 		if len(response.Warnings) == 0 { // A repeated value has been told that nothing restarts.
 			response = response.WithWarnings(fmt.Sprintf("KICK restarts this %s. Follow it with: %s",
 				r.when(ctx, written, decision), command("wait", writtenTo(written))))
+			if advice := r.guard.freezeAdvice(ctx, written); advice != "" {
+				response = response.WithWarnings(advice)
+			}
 		}
 		return audited(response, decision)
 	})

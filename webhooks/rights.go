@@ -4,30 +4,78 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 )
 
 // may asks the API server whether the writer has a permission on this request.
 func (w *requestWrite) may(ctx context.Context, verb string) bool {
-	review := &authorizationv1.LocalSubjectAccessReview{
-		ObjectMeta: metav1.ObjectMeta{Namespace: w.updated.Namespace},
-		Spec: reviewOf(w.writer, v1alpha1.GroupVersion, authorizationv1.ResourceAttributes{
-			Resource: "kickrequests", Verb: verb, Namespace: w.updated.Namespace, Name: w.updated.Name,
-		}),
+	return w.allowed(ctx, authorizationv1.ResourceAttributes{
+		Resource: "kickrequests", Verb: verb, Namespace: w.updated.Namespace, Name: w.updated.Name,
+	})
+}
+
+// allowed asks the API server whether the writer has a permission on one of KICK's kinds. Without a namespace, no RoleBinding counts.
+func (w *requestWrite) allowed(ctx context.Context, permission authorizationv1.ResourceAttributes) bool {
+	spec := reviewOf(w.writer, v1alpha1.GroupVersion, permission)
+	var status authorizationv1.SubjectAccessReviewStatus
+	var err error
+	if permission.Namespace == "" {
+		review := &authorizationv1.SubjectAccessReview{Spec: spec}
+		err = w.reviews.Create(ctx, review)
+		status = review.Status
+	} else {
+		review := &authorizationv1.LocalSubjectAccessReview{ObjectMeta: metav1.ObjectMeta{Namespace: permission.Namespace}, Spec: spec}
+		err = w.reviews.Create(ctx, review)
+		status = review.Status
 	}
-	if err := w.reviews.Create(ctx, review); err != nil {
-		name := client.ObjectKeyFromObject(w.updated)
-		w.err = cmp.Or(w.err, fmt.Errorf("check whether %s has permission to %s request %s: %w", w.writer.Username, verb, name, err))
+	if err != nil {
+		w.err = cmp.Or(w.err,
+			fmt.Errorf("check whether %s has permission to %s %s: %w", w.writer.Username, permission.Verb, permission.Resource, err))
 	}
-	return review.Status.Allowed
+	return status.Allowed
+}
+
+// overrideSuspendFaults checks that the writer could end each suspension that the restart overrides.
+func (w *requestWrite) overrideSuspendFaults(ctx context.Context, manual *v1alpha1.ManualRestart) (faults field.ErrorList) {
+	path := manualPath.Child("overrideSuspend")
+	if len(manual.OverrideSuspend) > 0 && !manual.Override {
+		return field.ErrorList{field.Invalid(path, manual.OverrideSuspend, "works only together with override: also set override to true")}
+	}
+	for i, reference := range manual.OverrideSuspend {
+		kind, name, _ := strings.Cut(reference, "/")
+		var policy authorizationv1.ResourceAttributes
+		switch kind {
+		case v1alpha1.KindPolicy:
+			policy = authorizationv1.ResourceAttributes{Resource: "kickpolicies", Namespace: w.updated.Namespace, Name: name}
+		case v1alpha1.KindClusterPolicy:
+			policy = authorizationv1.ResourceAttributes{Resource: "clusterkickpolicies", Name: name}
+		}
+		if len(validation.IsDNS1123Subdomain(policy.Name)) > 0 {
+			faults = append(faults,
+				field.Invalid(path.Index(i), reference, "does not name a policy: write KickPolicy/NAME or ClusterKickPolicy/NAME"))
+			continue
+		}
+		mayEdit := slices.ContainsFunc([]string{"patch", "update"}, func(verb string) bool {
+			policy.Verb = verb
+			return w.allowed(ctx, policy)
+		})
+		if !mayEdit {
+			faults = append(faults, field.Forbidden(path.Index(i), fmt.Sprintf(
+				"user %q has no permission to edit %s; ask a user who may update that policy to request the restart",
+				w.writer.Username, reference)))
+		}
+	}
+	return faults
 }
 
 // clusterOverrideFaults checks the permission to override cluster policies. The review names no namespace, so no RoleBinding counts.
@@ -39,15 +87,7 @@ func (w *requestWrite) clusterOverrideFaults(ctx context.Context, parent *field.
 	case !override:
 		return field.ErrorList{field.Invalid(path, true, "works only together with override: also set override to true")}
 	}
-	review := &authorizationv1.SubjectAccessReview{
-		Spec: reviewOf(w.writer, v1alpha1.GroupVersion, authorizationv1.ResourceAttributes{
-			Resource: "clusterkickpolicies", Verb: verbOverride,
-		}),
-	}
-	if err := w.reviews.Create(ctx, review); err != nil {
-		w.err = cmp.Or(w.err, fmt.Errorf("check whether %s has permission to override cluster policies: %w", w.writer.Username, err))
-	}
-	if review.Status.Allowed {
+	if w.allowed(ctx, authorizationv1.ResourceAttributes{Resource: "clusterkickpolicies", Verb: verbOverride}) {
 		return nil
 	}
 	return field.ErrorList{field.Forbidden(path, fmt.Sprintf(

@@ -39,7 +39,8 @@ func (t *sourcesTeller) Handle(ctx context.Context, request admission.Request) a
 		return admission.Errored(http.StatusBadRequest, fmt.Errorf("decode the object: %w", err))
 	}
 	target := asked.Spec.TargetRef
-	text, err := t.readings(ctx, workload.Key{Namespace: request.Namespace, Kind: target.Kind, Name: target.Name})
+	key := workload.Key{Namespace: request.Namespace, Kind: target.Kind, Name: target.Name}
+	text, err := t.readings(ctx, key, asked.Annotations[registration.SourcesAnnotation])
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err)
 	}
@@ -47,8 +48,9 @@ func (t *sourcesTeller) Handle(ctx context.Context, request admission.Request) a
 	return patched(request, answered)
 }
 
-// readings reads from the API server, because the caller may have changed a source a moment ago.
-func (t *sourcesTeller) readings(ctx context.Context, key workload.Key) ([]byte, error) {
+// readings reads from the API server, because the caller may have changed a source a moment ago. The reading of the named source,
+// such as secret/db, includes its record.
+func (t *sourcesTeller) readings(ctx context.Context, key workload.Key, named string) ([]byte, error) {
 	target, err := t.scopes.Workloads.Read(ctx, key)
 	if target == nil {
 		return nil, err
@@ -64,6 +66,11 @@ func (t *sourcesTeller) readings(ctx context.Context, key workload.Key) ([]byte,
 	readings, err := scopes.Readings(ctx, target)
 	if err != nil {
 		return nil, err
+	}
+	for i, reading := range readings {
+		if reading.Source.Entry() == named && reading.Read != "" {
+			readings[i].Record = records.Export(source.Key{Namespace: key.Namespace, Source: reading.Source})
+		}
 	}
 	return json.Marshal(readings)
 }

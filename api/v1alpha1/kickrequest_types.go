@@ -55,8 +55,8 @@ type ManualRestart struct {
 	Reason string `json:"reason,omitempty"`
 
 	// override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-	// It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
-	// checks for an Argo Rollout.
+	// It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
+	// Rollout. To bypass a suspended policy, also set overrideSuspend.
 	//
 	// To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
 	// permission. Defaults to false.
@@ -69,6 +69,23 @@ type ManualRestart struct {
 	//
 	// +optional
 	ClusterOverride bool `json:"clusterOverride,omitempty"`
+
+	// overrideSuspend lists suspended policies, as KickPolicy/NAME or ClusterKickPolicy/NAME. KICK treats them as not suspended for this
+	// one restart. To set it, you need override and the permission to update or patch each listed policy. "kubectl kick restart --override
+	// --override-suspend" sets it.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=271
+	OverrideSuspend []string `json:"overrideSuspend,omitempty"`
+}
+
+// DropOverrides leaves a request for a restart that bypasses nothing.
+func (m *ManualRestart) DropOverrides() {
+	m.Override = false
+	m.ClusterOverride = false
+	m.OverrideSuspend = nil
 }
 
 // TargetRef identifies one workload.

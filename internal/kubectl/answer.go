@@ -3,6 +3,8 @@ package kubectl
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -37,48 +39,97 @@ func answered(ctx context.Context, cluster *connection.Cluster, written *v1alpha
 
 // asked is a restart that the user has asked for.
 type asked struct {
-	// request is the version that the plugin wrote.
+	// name is that of the workload, as the command prints it.
+	name string
+	// request is the version that the plugin wrote. If the restart existed before, it is the version that the plugin read.
 	request *v1alpha1.KickRequest
+	existed bool
 	scope   policy.Scope
+	// dropsOverrideOf names the user whose waiting restart had an override that this one lacks, empty for none.
+	dropsOverrideOf string
 }
 
-// whenItRuns says when the restart runs and what it waits for, given a later version of its request. It also reports whether an
-// override would shorten the wait.
-func (a asked) whenItRuns(r *v1alpha1.KickRequest, now time.Time) (text string, overridable bool) {
+// restartAnswer says when a restart runs, and what it waits for.
+type restartAnswer struct {
+	text   string
+	dryRun bool
+	// overridable is true if an override would shorten the wait. needsAction is true if the wait does not soon end by itself.
+	overridable, needsAction bool
+}
+
+// answer waits until the deadline for KICK's first decision. In a dry run, only the policies can be asked.
+func (a asked) answer(ctx context.Context, s *session, dryRun bool, deadline time.Time) restartAnswer {
+	if dryRun && !a.existed {
+		answer := a.thenBlocked("", s.Now())
+		answer.dryRun = true
+		return answer
+	}
+	return a.whenItRuns(answered(ctx, s.Cluster, a.request, deadline), s.Now())
+}
+
+func (a asked) report(out console, answer restartAnswer) {
+	if a.dropsOverrideOf != "" {
+		out.remark("Warning: %s: this replaces %s's waiting restart, and drops its override", a.name, a.dropsOverrideOf)
+	}
+	switch {
+	case answer.dryRun:
+		out.say("%s", strings.TrimSuffix(a.name+": restart requested (dry run); "+answer.text, "; "))
+	case a.existed:
+		out.say("%s: already has its restart (kickrequest/%s); %s", a.name, a.request.Name, answer.text)
+	default:
+		out.say("%s: restart requested (kickrequest/%s); %s", a.name, a.request.Name, answer.text)
+	}
+}
+
+// whenItRuns reads the answer from a later version of the request.
+func (a asked) whenItRuns(r *v1alpha1.KickRequest, now time.Time) restartAnswer {
 	status, manual, ready := &r.Status, a.request.Spec.Manual, r.Status.Ready()
+	overrides := manual != nil && manual.Override
 	switch {
 	case !concerns(r, a.request.Generation):
-		text = "KICK has not answered yet (run `kubectl kick doctor` to find the cause)"
+		return a.thenBlocked("KICK has not answered yet (if this lasts, run `kubectl kick doctor` to find the cause)", now)
 	case status.Phase.Terminal():
-		return "already finished: " + ready.Message, false
+		return restartAnswer{text: "already finished: " + ready.Message}
 	case status.Gate != nil:
-		return "blocked" + held(status.Gate.RequeueAt, ready.Message, now), !manual.Override && status.Gate.Overridable
-	case status.Phase == v1alpha1.PhaseExecuting && covered(r, manual):
-		if stored.Restarting(status) {
-			return "restarting now", false
+		return restartAnswer{
+			text:        "blocked" + held(status.Gate.RequeueAt, ready.Message, now),
+			overridable: !overrides && status.Gate.Overridable,
+			needsAction: !stored.WaitFor(status.Gate.Reason).Brief(),
 		}
-		return "blocked: " + ready.Message, false
+	case status.Phase == v1alpha1.PhaseExecuting && covered(r, manual) && stored.Restarting(status):
+		return restartAnswer{text: "restarting now"}
+	case status.Phase == v1alpha1.PhaseExecuting && covered(r, manual), ready.Reason == v1alpha1.ReasonPaused:
+		return restartAnswer{text: "blocked: " + ready.Message, needsAction: true}
 	case status.Phase == v1alpha1.PhasePending:
-		text = "pending: " + ready.Message
+		return a.thenBlocked("pending: "+ready.Message, now)
 	default:
-		text = "delayed by a rollout: " + ready.Message
+		return a.thenBlocked("delayed by a rollout: "+ready.Message, now)
 	}
-	if block := a.closed(now); block != nil {
-		return text + "; then blocked" + held(block.OpensAt, block.Message, now), block.Overridable
-	}
-	return text, false
 }
 
-// closed asks the links of the gate that depend on the policies alone. KICK asks them only after a running rollout.
-func (a asked) closed(now time.Time) *gate.Block {
+// thenBlocked continues a text with the checks of the gate that depend on the policies alone. KICK asks them only after a running rollout.
+func (a asked) thenBlocked(text string, now time.Time) restartAnswer {
 	manual := a.request.Spec.Manual
-	input := gate.Input{Scope: a.scope, Now: now, Stale: true, Override: manual.Override, ClusterOverride: manual.ClusterOverride}
-	for _, link := range gate.Links(input) {
-		if link.Block != nil && (link.Name == gate.LinkSuspend || link.Name == gate.LinkDryRun || link.Name == gate.LinkSchedule) {
-			return link.Block
-		}
+	if manual == nil {
+		return restartAnswer{text: text}
 	}
-	return nil
+	scope := a.scope.ResumedFor(manual)
+	input := gate.Input{Scope: scope, Now: now, Stale: true, Override: manual.Override, ClusterOverride: manual.ClusterOverride}
+	for _, link := range gate.Links(input) {
+		block := link.Block
+		if block == nil || !slices.Contains([]gate.Name{gate.LinkSuspend, gate.LinkDryRun, gate.LinkSchedule}, link.Name) {
+			continue
+		}
+		if text != "" {
+			text += "; then "
+		}
+		text += "blocked" + held(block.OpensAt, block.Message, now)
+		if link.Name == gate.LinkSuspend {
+			text += ", or until a user who may edit the policy adds --override --override-suspend"
+		}
+		return restartAnswer{text: text, overridable: block.Overridable && !manual.Override, needsAction: true}
+	}
+	return restartAnswer{text: text}
 }
 
 // held continues the word "blocked".

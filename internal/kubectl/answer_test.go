@@ -34,7 +34,7 @@ func TestRestartSaysWhenItRuns(t *testing.T) {
 		{v1alpha1.PhaseWaitingForGate, v1alpha1.ReasonPolicySuspended, &v1alpha1.Gate{}, nil, "blocked: why", false},
 		{v1alpha1.PhaseWaitingForApplicationSync, v1alpha1.ReasonOutOfSync, &v1alpha1.Gate{Overridable: true}, nil, "blocked: why", true},
 		{v1alpha1.PhaseNoLongerRequired, v1alpha1.ReasonAlreadyFresh, nil, own, "already finished: why", false},
-		{"", "", nil, nil, "KICK has not answered yet (run `kubectl kick doctor` to find the cause)" + then, true},
+		{"", "", nil, nil, "KICK has not answered yet (if this lasts, run `kubectl kick doctor` to find the cause)" + then, true},
 	} {
 		answer := &v1alpha1.KickRequest{}
 		if tc.phase != "" {
@@ -43,8 +43,8 @@ func TestRestartSaysWhenItRuns(t *testing.T) {
 				Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: tc.reason, Message: "why"}},
 			}
 		}
-		if got, overridable := a.whenItRuns(answer, now); got != tc.want || overridable != tc.overridable {
-			t.Errorf("%s %s: %q, overridable %t", tc.phase, tc.reason, got, overridable)
+		if got := a.whenItRuns(answer, now); got.text != tc.want || got.overridable != tc.overridable {
+			t.Errorf("%s %s: %+v", tc.phase, tc.reason, got)
 		}
 	}
 }

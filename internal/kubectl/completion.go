@@ -62,6 +62,9 @@ func addCompletion(p *plugin, root *cobra.Command) {
 		if takes, found := operandOf(cmd); found {
 			cmd.ValidArgsFunction = completing(p, takes.choices)
 		}
+		if cmd.Flag("namespaces") != nil {
+			utilruntime.Must(cmd.RegisterFlagCompletionFunc("namespaces", completing(p, namespaceChoices)))
+		}
 		if cmd.Flag("filename") != nil {
 			utilruntime.Must(cmd.MarkFlagFilename("filename", "yaml", "yml", "json"))
 		}

@@ -114,7 +114,7 @@ var waits = map[string]func(context.Context, *session) error{
 		return waitForSource(ctx, s, options, []string{"secret/db"})
 	},
 	"restart --wait": func(ctx context.Context, s *session) error {
-		return restarter{session: s}.await(ctx, []asked{{request: requestOf("web", "")}})
+		return awaitRestarts(ctx, s, []asked{{name: "deployment/web", request: requestOf("web", "")}}, 0)
 	},
 	"status -w": func(ctx context.Context, s *session) error {
 		if err := showStatus(ctx, s, statusOptions{watch: true, as: formatText}, nil); err != nil {

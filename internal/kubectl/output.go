@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	yamlnodes "go.yaml.in/yaml/v3"
@@ -135,3 +136,35 @@ type console struct{ genericiooptions.IOStreams }
 func (c console) say(format string, args ...any) { text.NewWriter(c.Out).Line(format, args...) }
 
 func (c console) remark(format string, args ...any) { text.NewWriter(c.ErrOut).Line(format, args...) }
+
+// listError returns an error with a line for each item.
+func listError(heading string, items []string) error {
+	lines := []string{heading}
+	for _, item := range items[:min(len(items), mostFailures)] {
+		lines = append(lines, "  "+text.Flat(item))
+	}
+	if more := len(items) - mostFailures; more > 0 {
+		lines = append(lines, fmt.Sprintf("  and %d more", more))
+	}
+	return errors.New(strings.Join(lines, "\n"))
+}
+
+// synchronized returns a console that several goroutines may write to.
+func (c console) synchronized() console {
+	var mutex sync.Mutex
+	c.Out = lockedWriter{c.Out, &mutex}
+	c.ErrOut = lockedWriter{c.ErrOut, &mutex}
+	return c
+}
+
+type lockedWriter struct {
+	out   io.Writer
+	mutex *sync.Mutex
+}
+
+// Write implements io.Writer.
+func (w lockedWriter) Write(written []byte) (int, error) {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	return w.out.Write(written)
+}

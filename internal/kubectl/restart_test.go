@@ -34,7 +34,9 @@ func TestRestartFailsInAnUnwatchedNamespace(t *testing.T) {
 		})
 	var out bytes.Buffer
 	s := sessionOn(cluster, time.Unix(0, 0), &out, &out)
-	err := restarter{session: s}.restart(t.Context(), selection{named: []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}})
+	err := restartWorkloads(t.Context(), s, restartOptions{}, selection{
+		named: []workload.Key{{Namespace: "shop", Kind: v1alpha1.Deployment, Name: "web"}}, in: connection.Only("shop"),
+	})
 	if err == nil || !strings.Contains(err.Error(), "--watch-namespaces") {
 		t.Errorf("%v\n%s", err, &out)
 	}

@@ -11,7 +11,8 @@ import (
 
 func newScan(p *plugin) *cobra.Command {
 	var as, selector string
-	var everywhere, exitCode bool
+	var exitCode bool
+	var namespaces namespaceFlags
 	cmd := &cobra.Command{
 		Use:   "scan",
 		Short: "Find Pods with old values of Secrets and ConfigMaps, with or without KICK",
@@ -25,7 +26,7 @@ func newScan(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			report, err := scan.Run(ctx, s.Cluster, scan.Query{Namespace: string(s.In(everywhere)), Labels: labels})
+			report, err := scan.Run(ctx, s.Cluster, scan.Query{In: namespaces.chosen(s.Namespace), Labels: labels})
 			if err != nil {
 				return err
 			}
@@ -40,7 +41,7 @@ func newScan(p *plugin) *cobra.Command {
 		}),
 	}
 	flags := cmd.Flags()
-	flags.BoolVarP(&everywhere, "all-namespaces", "A", false, "Check all namespaces")
+	namespaces.addTo(cmd, "Check all namespaces")
 	flags.StringVarP(&selector, "selector", "l", "", "Check the Pods with these labels")
 	flags.BoolVar(&exitCode, "exit-code", false, "Exit with 1 if a Pod may be stale, a check is incomplete, or there are no Pods")
 	formatFlag(cmd, &as, formatText, formatWide, formatJSON, formatYAML)

@@ -23,8 +23,33 @@ type selection struct {
 	named  []workload.Key
 	kinds  []v1alpha1.WorkloadKind
 	labels labels.Selector
-	// everywhere extends kinds and labels to all namespaces.
-	everywhere bool
+	in     connection.Namespaces
+}
+
+// within extends the selection to some namespaces. A name stands for a workload in each namespace of a list.
+func (c *selection) within(namespaces connection.Namespaces) error {
+	if len(c.named) > 0 && len(namespaces.Names) == 0 {
+		return errors.New("-A cannot be combined with the name of a workload, and neither can --namespace-selector: " +
+			"use -n or --namespaces, or select the workloads with -l")
+	}
+	var named []workload.Key
+	for _, namespace := range namespaces.Names {
+		for _, key := range c.named {
+			key.Namespace = namespace
+			named = append(named, key)
+		}
+	}
+	c.named = named
+	c.in = namespaces
+	return nil
+}
+
+// nameIn formats a workload, with its namespace if the command works in several.
+func nameIn(namespaces connection.Namespaces, key workload.Key) string {
+	if namespaces.Single() == "" {
+		return shown(key) + " in namespace " + key.Namespace
+	}
+	return shown(key)
 }
 
 func parseSelector(selector string) (labels.Selector, error) {
@@ -37,6 +62,7 @@ func parseSelector(selector string) (labels.Selector, error) {
 
 // parseSelection reads KIND/NAME..., or KIND[,KIND] with any number of names, and the flags -l and --all.
 func parseSelection(namespace string, arguments []string, selector string, all bool) (chosen selection, err error) {
+	chosen.in = connection.Only(namespace)
 	if chosen.labels, err = parseSelector(selector); err != nil {
 		return chosen, err
 	}
@@ -99,18 +125,21 @@ func (c *selection) read(ctx context.Context, cluster *connection.Cluster) (targ
 	if len(c.named) > 0 {
 		return targets, err
 	}
-	targets, err = cluster.Workloads().InNamespace(ctx, string(cluster.In(c.everywhere)))
-	targets = slices.DeleteFunc(targets, func(w *workload.Workload) bool {
-		return !slices.Contains(c.kinds, w.Key.Kind) || !c.labels.Matches(w.Labels())
-	})
-	switch {
-	case err != nil, len(targets) > 0:
-		return targets, err
-	case c.everywhere:
-		return nil, errors.New("no workload matches in any namespace")
-	default:
-		return nil, fmt.Errorf("no workload matches in namespace %s", cluster.Namespace)
+	namespaces, err := cluster.Resolve(ctx, c.in)
+	for _, namespace := range namespaces {
+		listed, failure := cluster.Workloads().InNamespace(ctx, namespace)
+		if failure == nil && len(listed) == 0 {
+			failure = cluster.CheckNamespace(ctx, namespace)
+		}
+		err = errors.Join(err, failure)
+		targets = append(targets, slices.DeleteFunc(listed, func(w *workload.Workload) bool {
+			return !slices.Contains(c.kinds, w.Key.Kind) || !c.labels.Matches(w.Labels())
+		})...)
 	}
+	if err == nil && len(targets) == 0 {
+		return nil, fmt.Errorf("no workload matches in %s", c.in.Any())
+	}
+	return targets, err
 }
 
 // keys returns the named workloads, whether they exist or not, or else those that match.
@@ -118,16 +147,28 @@ func (c *selection) keys(ctx context.Context, cluster *connection.Cluster) (keys
 	if len(c.named) > 0 {
 		return c.named, nil
 	}
-	if slices.Contains(c.kinds, v1alpha1.ArgoRollout) { // A list of workloads leaves out the Rollouts that the user may not see.
-		if err := cluster.Client.List(ctx, &workload.RolloutList{}, cluster.In(c.everywhere), client.Limit(1)); apierrors.IsForbidden(err) {
-			return nil, fmt.Errorf("cannot check whether Rollouts match; to leave them out, write deploy,sts,ds before -l: %w", err)
-		}
+	if err := c.checkRolloutsSeen(ctx, cluster); err != nil {
+		return nil, err
 	}
 	targets, err := c.read(ctx, cluster)
 	for _, target := range targets {
 		keys = append(keys, target.Key)
 	}
 	return keys, err
+}
+
+// checkRolloutsSeen fails if Rollouts are chosen that the user may not list. A list of workloads would leave them out.
+func (c *selection) checkRolloutsSeen(ctx context.Context, cluster *connection.Cluster) error {
+	if !slices.Contains(c.kinds, v1alpha1.ArgoRollout) {
+		return nil
+	}
+	namespaces, err := cluster.Resolve(ctx, c.in)
+	for _, namespace := range namespaces {
+		if err := cluster.Client.List(ctx, &workload.RolloutList{}, client.InNamespace(namespace), client.Limit(1)); apierrors.IsForbidden(err) {
+			return fmt.Errorf("cannot check whether Rollouts match; to leave them out, write deploy,sts,ds before -l: %w", err)
+		}
+	}
+	return err
 }
 
 // parseWorkload reads KIND/NAME or KIND NAME.

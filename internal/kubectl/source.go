@@ -11,6 +11,7 @@ import (
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
 )
 
@@ -63,9 +64,23 @@ func parseQuery(command string, arguments []string) (query scan.Query, err error
 func checkExists(query scan.Query, report *scan.Report) error {
 	switch {
 	case query.Pod != "" && report.Pods == 0:
-		return fmt.Errorf("pod/%s was not found in %s, or has finished", query.Pod, report.Anywhere())
-	case query.Pod != "", len(report.Unseen) > 0, slices.ContainsFunc(report.Sources, func(s scan.Source) bool { return !s.Missing }):
+		return fmt.Errorf("pod/%s was not found in %s, or has finished", query.Pod, query.In.Any())
+	case query.Pod != "", len(report.Unseen) > 0:
 		return nil
+	}
+	lacking := slices.Clone(query.In.Names) // A namespace that the user has listed is expected to have a copy.
+	found := false
+	for _, source := range report.Sources {
+		if !source.Missing {
+			found = true
+			lacking = slices.DeleteFunc(lacking, func(namespace string) bool { return namespace == source.Namespace })
+		}
+	}
+	if found && len(lacking) == 0 {
+		return nil
+	}
+	if found {
+		return fmt.Errorf("%s was not found in %s: check the list of namespaces", query.Source.Entry(), connection.Namespaces{Names: lacking})
 	}
 	var owners []string
 	for _, source := range report.Sources {
@@ -74,13 +89,13 @@ func checkExists(query scan.Query, report *scan.Report) error {
 		}
 	}
 	if len(owners) > 0 {
-		return fmt.Errorf("%s was not found in %s, but is used by %s", query.Source.Entry(), report.Anywhere(), words.Some(owners))
+		return fmt.Errorf("%s was not found in %s, but is used by %s", query.Source.Entry(), query.In.Any(), words.Some(owners))
 	}
-	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.Entry(), report.Anywhere())
+	return fmt.Errorf("%s was not found in %s: check the name and the namespace", query.Source.Entry(), query.In.Any())
 }
 
 // explainScanned explains a source or a Pod. A deleted source is worth an explanation while Pods refer to it.
-func explainScanned(ctx context.Context, p *plugin, arguments []string, as string) error {
+func explainScanned(ctx context.Context, p *plugin, arguments []string, namespaces namespaceFlags, as string) error {
 	query, err := parseQuery("explain", arguments)
 	if err != nil {
 		return err
@@ -89,7 +104,8 @@ func explainScanned(ctx context.Context, p *plugin, arguments []string, as strin
 	if err != nil {
 		return err
 	}
-	query.Namespace = s.Namespace
+	query.In = namespaces.chosen(s.Namespace)
+	query.WithoutPods = query.Pod == ""
 	report, err := scan.Run(ctx, s.Cluster, query)
 	if err != nil {
 		return err

@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/kubectl/scan"
-	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
 // source reads the arguments of a wait for a Secret or ConfigMap.
@@ -26,145 +27,131 @@ func (o waitOptions) source(arguments []string) (scan.Query, error) {
 	}
 }
 
-// waitForSource scans until no Pod has an old value of a source, or of its copies in all namespaces.
+// sourceWait waits until the old values are gone from a source, from its copies and from every Pod.
+type sourceWait struct {
+	*session
+	query  scan.Query
+	strict bool
+	// rotated holds, by namespace, each copy as it was last seen with the new values.
+	rotated map[string]scan.Rotation
+	// versions are those of the copies at query.WrittenBy. onlyUnread is true while the wait is only for KICK to read them.
+	versions   map[string]string
+	onlyUnread bool
+	// shown are the lines of the last scan, nil before the first.
+	shown []string
+	took  time.Duration
+}
+
 func waitForSource(ctx context.Context, s *session, options waitOptions, arguments []string) error {
 	query, err := options.source(arguments)
 	if err != nil {
 		return err
 	}
-	query.Namespace, query.WrittenBy = string(s.In(options.everywhere)), s.Now()
+	query.In = options.namespaces.chosen(s.Namespace)
+	query.WrittenBy = s.Now()
 	since, err := options.changedSince.before(query.WrittenBy)
 	if err != nil {
 		return err
 	}
-	name := query.Source.Entry()
-	var shown []string
-	var began time.Time
-	look := func(ctx context.Context) (*scan.Report, error) {
-		began = time.Now()
-		report, err := scan.Run(ctx, s.Cluster, query)
-		if err == nil && len(report.Unseen) > 0 {
-			err = listError("cannot check which Pods have an old value of "+name+" in "+report.Where(), report.Unseen)
-		}
-		return report, err
-	}
+	query.Rotation = observation.Rotation{Keys: options.keys, Since: since.Truncate(time.Second), AskedAt: query.WrittenBy}
+	w := &sourceWait{session: s, query: query, strict: options.strict, rotated: map[string]scan.Rotation{}}
+	return w.run(ctx)
+}
+
+func (w *sourceWait) run(ctx context.Context) error {
 	// The first scan is not repeated, so that a wrong address fails at once.
-	for report, err := look(ctx); ctx.Err() == nil; report, err = acrossOutages(ctx, s.console, look) {
+	for report, err := w.scan(ctx); ctx.Err() == nil; report, err = acrossOutages(ctx, w.console, w.scan) {
 		if err != nil {
 			return err
 		}
-		progress := progressOf(report, since)
-		switch missing := checkExists(query, report); {
+		progress := progressOf(report, w.query, w.strict)
+		switch missing := checkExists(w.query, report); {
 		case missing == nil:
-		case shown == nil:
+		case w.shown == nil:
 			return missing
-		case progress.pods > 0, !since.IsZero(): // It may be on its way back, as with kubectl replace --force.
+		case progress.pods > 0, !w.query.Rotation.Since.IsZero(): // It may be on its way back, as with kubectl replace --force.
 			progress.pending = append(progress.pending, missing.Error())
 		}
+		if failures := slices.Concat(progress.failures, w.furtherWrites(report)); len(failures) > 0 {
+			return errors.New(strings.Join(scan.Limited(failures), "\n"))
+		}
+		if w.includeLastWrites(report, len(progress.pending) == 0) {
+			continue
+		}
 		if progress.over() {
-			return progress.conclude(s, name, report, options)
+			return progress.conclude(w.console, report, w.query, w.strict)
 		}
-		lines := append([]string{progress.counts(name)}, scan.Limited(progress.pending)...)
-		for _, line := range lines {
-			if !slices.Contains(shown, line) {
-				s.say("%s", line)
-			}
-		}
-		shown = lines
-		pause(ctx, max(pollInterval, 3*time.Since(began))) // A large cluster gets time to rest.
+		w.show(progress.lines(w.query))
+		pause(ctx, max(pollInterval, 3*w.took)) // A large cluster gets time to rest.
 	}
-	return listError(whyStopped(ctx)+" waiting for "+name, shown)
+	return listError(whyStopped(ctx)+" waiting for "+w.query.Source.Entry(), w.shown)
 }
 
-// sourceProgress sorts the results of one scan.
-type sourceProgress struct {
-	pods, affected int
-	// pending says what the wait is for, with what needs a person first. undated names the copies that no wait can verify.
-	pending, undated []string
-	// assumed says what KICK treats as up to date without a proof.
-	assumed []string
+func (w *sourceWait) scan(ctx context.Context) (*scan.Report, error) {
+	began := time.Now()
+	report, err := scan.Run(ctx, w.Cluster, w.query)
+	w.took = time.Since(began)
+	if err == nil && len(report.Unseen) > 0 {
+		err = listError("cannot check which Pods have an old value of "+w.query.Source.Entry()+" in "+report.In.String(), report.Unseen)
+	}
+	return report, err
 }
 
-func progressOf(report *scan.Report, since time.Time) (p sourceProgress) {
-	var automatic, unchanged []string
+// show prints the lines that are new.
+func (w *sourceWait) show(lines []string) {
+	for _, line := range lines {
+		if !slices.Contains(w.shown, line) {
+			w.say("%s", line)
+		}
+	}
+	w.shown = lines
+}
+
+// includeLastWrites makes the writes up to now count, once nothing else is pending. The last of them may be a rollback that KICK has not
+// read yet. Later writes do not count, or the wait for a source that is written all the time would never end. It reports whether the
+// scan has to be repeated.
+func (w *sourceWait) includeLastWrites(report *scan.Report, nothingPending bool) (repeat bool) {
+	versions := map[string]string{}
 	for _, source := range report.Sources {
-		in := " in namespace " + source.Namespace
-		switch at := source.Time(); {
-		case source.Missing, len(source.Consumers) == 0 && since.IsZero():
-		case at.IsZero():
-			p.undated = append(p.undated, source.Entry()+in+" has no timestamp in managedFields, and KICK has not seen it change")
-		case at.Before(since.Truncate(time.Second)):
-			unchanged = append(unchanged, source.Namespace)
-		}
-		for _, consumer := range source.Consumers {
-			p.pods, p.affected = p.pods+len(consumer.Pods), p.affected+len(consumer.Affected())
-			line := consumer.Sentence()
-			if report.Namespace == "" {
-				line = source.Namespace + ": " + line
-			}
-			switch {
-			case consumer.State == scan.UpToDate:
-			case consumer.State == scan.Assumed:
-				p.assumed = append(p.assumed, line)
-			case consumer.Restart.Automatic:
-				automatic = append(automatic, line)
-			default:
-				p.pending = append(p.pending, line)
-			}
-		}
+		versions[source.Namespace] = source.Rotation.Version
 	}
-	if slices.Sort(unchanged); len(unchanged) > 0 {
-		p.pending = slices.Insert(p.pending, 0, fmt.Sprintf("not changed since %s in %s: %s",
-			utc(since), words.Count(len(unchanged), "namespace", "namespaces"), words.First(20, unchanged, 0)))
+	written := w.versions != nil && !maps.Equal(versions, w.versions)
+	repeat = written && nothingPending && !w.onlyUnread
+	if repeat {
+		w.query.WrittenBy = w.Now()
 	}
-	p.pending, p.assumed = append(p.pending, automatic...), append(p.assumed, report.Warnings...)
-	return p
+	if repeat || w.versions == nil {
+		w.versions = versions
+	}
+	w.onlyUnread = nothingPending
+	return repeat
 }
 
-func (p sourceProgress) over() bool { return len(p.pending) == 0 || len(p.undated) > 0 }
-
-func (p sourceProgress) counts(name string) string {
-	return fmt.Sprintf("%s: %d of %s may have an old value", name, p.affected, words.Count(p.pods, "Pod", "Pods"))
-}
-
-// conclude ends the wait, and says what the result rests on.
-func (p sourceProgress) conclude(s *session, name string, report *scan.Report, options waitOptions) error {
-	switch {
-	case len(p.undated) > 0:
-		return listError("cannot check which Pods have an old value of "+name, p.undated)
-	case options.strict && len(p.assumed) > 0:
-		return listError("some Pods may have an old value of "+name, p.assumed)
+// furtherWrites names the copies that were written again after the rotation, while nothing could compare their contents.
+func (w *sourceWait) furtherWrites(report *scan.Report) (failures []string) {
+	if !forbidsRollback(w.query) {
+		return nil
 	}
-	var copies []string
 	for _, source := range report.Sources {
-		copies = append(copies, fmt.Sprintf("%s in namespace %s: %s", name, source.Namespace, source.Age(report.Now)))
+		now := source.Rotation
+		before, known := w.rotated[source.Namespace]
+		compared := before.Compared && now.Compared
+		switch {
+		case now.Version == "":
+			continue
+		case known && before.Version != now.Version && !compared:
+			failures = append(failures, fmt.Sprintf("%s in namespace %s was written again during the wait, and KICK cannot compare its "+
+				"contents, so the old value may be back: do not revoke it. Check the value, and then run this command again.",
+				source.Entry(), source.Namespace))
+		}
+		if now.State != observation.NotReplaced && now.Unread == "" {
+			w.rotated[source.Namespace] = now
+		}
 	}
-	notes := slices.Concat(report.Legend(), report.Notes, []string{scan.BlindSpots})
-	if options.changedSince.String() == "" {
-		notes = append(notes, "If the value is synced from elsewhere, add --changed-since: until the sync, the Pods look up to date.")
-	}
-	for _, line := range slices.Concat(scan.Limited(copies), notes, scan.Limited(p.assumed)) {
-		s.say("%s", line)
-	}
-	switch {
-	case p.pods == 0:
-		s.say("%s: nothing to wait for: no running Pod in %s refers to it", name, report.Anywhere())
-	case len(p.assumed) > 0:
-		s.say("%s: nothing is left to wait for, but some Pods could not be verified; --strict makes this an error", name)
-	default:
-		s.say("%s: no Pod in %s has an old value (%s checked)", name, report.Anywhere(), words.Count(p.pods, "Pod", "Pods"))
-	}
-	return nil
+	return failures
 }
 
-// listError returns an error with a line for each item.
-func listError(heading string, items []string) error {
-	lines := []string{heading}
-	for _, item := range items[:min(len(items), mostFailures)] {
-		lines = append(lines, "  "+text.Flat(item))
-	}
-	if more := len(items) - mostFailures; more > 0 {
-		lines = append(lines, fmt.Sprintf("  and %d more", more))
-	}
-	return errors.New(strings.Join(lines, "\n"))
+// forbidsRollback reports whether earlier content fails the wait. A setting in a ConfigMap is often switched on and off.
+func forbidsRollback(query scan.Query) bool {
+	return query.Source.Kind == v1alpha1.Secret || !query.Rotation.Since.IsZero()
 }

@@ -34,10 +34,10 @@ func TestWhatEndsAWaitForASource(t *testing.T) {
 		}}}
 		for strict, want := range map[bool]string{false: tc.lax, true: tc.strict} {
 			streams, _, out, _ := genericiooptions.NewTestIOStreams()
-			progress, got := progressOf(report, time.Time{}), waits
+			progress, got := progressOf(report, scan.Query{}, strict), waits
 			if progress.over() {
 				got = fails
-				if progress.conclude(&session{console: console{streams}}, "secret/db", report, waitOptions{strict: strict}) == nil {
+				if progress.conclude(console{streams}, report, scan.Query{}, strict) == nil {
 					got = out.String()
 				}
 			}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/apimachinery/pkg/watch"
@@ -23,6 +24,7 @@ import (
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
 	"github.com/kick-dev/kick/internal/kubectl/text"
 )
 
@@ -66,6 +68,11 @@ func showStatus(ctx context.Context, s *session, options statusOptions, argument
 	list, err := s.Requests(ctx, options.everywhere)
 	if err != nil {
 		return err
+	}
+	if len(list.Items) == 0 && !options.watch {
+		if err := s.CheckNamespace(ctx, string(s.In(options.everywhere))); err != nil {
+			return err
+		}
 	}
 	found := slices.DeleteFunc(slices.Clone(list.Items), func(r v1alpha1.KickRequest) bool { return !wanted(&r) })
 	slices.SortFunc(found, func(a, b v1alpha1.KickRequest) int {
@@ -137,7 +144,39 @@ func nothingFound(ctx context.Context, s *session, options statusOptions, argume
 	if options.ended {
 		return "There are no KickRequests " + where + "."
 	}
-	return "There are no waiting, running or failed restarts " + where + "."
+	if options.watch {
+		return "There are no waiting, running or failed restarts " + where + "."
+	}
+	return nothingWaits(ctx, s, namespaceFlags{all: options.everywhere}.chosen(s.Namespace))
+}
+
+// nothingWaits checks the Pods, because a KickRequest is also absent or finished if KICK has failed to process a change.
+func nothingWaits(ctx context.Context, s *session, in connection.Namespaces) string {
+	report, err := scan.Run(ctx, s.Cluster, scan.Query{In: in})
+	doubt := "No KickRequest in " + in.Any() + " is open or failed, but "
+	switch {
+	case apierrors.IsForbidden(err):
+		return doubt + "you do not have permission to list Pods, so this command cannot check whether KICK has missed a restart."
+	case err != nil:
+		return doubt + "this command could not check whether KICK has missed a restart: " + err.Error()
+	}
+	var unprocessed []string
+	for _, source := range report.Sources {
+		for _, consumer := range source.Consumers {
+			if consumer.Target != nil && consumer.Restart.Automatic {
+				unprocessed = append(unprocessed, nameIn(in, consumer.Target.Workload.Key))
+			}
+		}
+	}
+	if slices.Sort(unprocessed); len(unprocessed) > 0 {
+		return doubt + "KICK has not processed a change for " + words.Some(slices.Compact(unprocessed)) +
+			". If this lasts, run: kubectl kick doctor"
+	}
+	said := "There are no waiting, running or failed restarts in " + in.Any() + "."
+	if !report.Verified() {
+		said += " That does not show that every Pod is up to date; to see why, run: kubectl kick scan " + in.Flags()
+	}
+	return said
 }
 
 // statusTable shows requests, one a line.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -139,7 +140,7 @@ func TestStatusListsFailedRestartsWithoutAFlagOnlyInTables(t *testing.T) {
 func TestStatusSaysWhenKICKDoesNotWatchTheNamespace(t *testing.T) {
 	for watched, want := range map[string]string{"bank": "--watch-namespaces", "bank,shop": "no waiting, running or failed restarts"} {
 		var out bytes.Buffer
-		cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(manager("--watch-namespaces=" + watched)).Build()
+		cluster := fake.NewClientBuilder().WithScheme(connection.Scheme()).WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}, manager("--watch-namespaces="+watched)).Build()
 		err := showStatus(t.Context(), sessionOn(cluster, time.Unix(0, 0), &out, &out), statusOptions{as: formatText}, nil)
 		if err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("KICK watches %s: error %v, output %q", watched, err, &out)

@@ -11,15 +11,18 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 )
 
 // waitOptions are the flags of the command wait.
 type waitOptions struct {
-	selector           string
-	everywhere, strict bool
-	timeout            time.Duration
-	changedSince       pastTime
+	selector     string
+	namespaces   namespaceFlags
+	keys         []string
+	strict       bool
+	timeout      time.Duration
+	changedSince pastTime
 }
 
 const waitHelp = `Waits until the Pods of each workload have every change of its Secrets and ConfigMaps that was made before you ran the
@@ -30,9 +33,11 @@ A value from an external store reaches the cluster with a delay, through a synce
 --changed-since to the time of your change in the store. The command then also waits until at least one Secret or ConfigMap of
 each workload has changed since that time, and until every Pod has mounted its CSI volumes since then. It prints what changed.
 
-With secret/NAME or configmap/NAME, the command waits until no Pod has an old value, including the Pods of Jobs and of workloads
-that KICK does not manage. It names the Pods that nothing will restart. Use this form before you revoke a password. -A checks
-the Secrets or ConfigMaps of that name in all namespaces. With --changed-since, each of those copies must have changed.`
+With secret/NAME, the command succeeds only when the old value is gone from the Secret and from every Pod, including the Pods of
+Jobs and of workloads that KICK does not manage. If the old value returns, the command fails at once: do not revoke that value.
+Set --changed-since to a time just before your change, and name the keys that you rotate with --key. If the Secret has copies,
+choose their namespaces with --namespaces or --namespace-selector; -A also includes unrelated Secrets of the same name.
+configmap/NAME works in the same way, but a ConfigMap may return to earlier content unless you set --changed-since.`
 
 func newWait(p *plugin) *cobra.Command {
 	var options waitOptions
@@ -40,7 +45,7 @@ func newWait(p *plugin) *cobra.Command {
 		Use:   "wait (KIND/NAME... | secret/NAME | configmap/NAME | [KIND[,KIND]] -l SELECTOR)",
 		Short: "Wait until workloads, or all Pods that use a Secret or ConfigMap, are up to date",
 		Long:  waitHelp,
-		Example: "  kubectl kick wait secret/db -A --strict --timeout 30m\n" +
+		Example: "  kubectl kick wait secret/db --namespaces shop,billing --key password --changed-since \"$since\" --strict\n" +
 			"  kubectl kick wait deployment/web statefulset/orders --timeout 10m\n" +
 			"  kubectl kick wait -A -l team=shop --strict --changed-since 2026-11-30T04:12:00Z",
 		Args: func(cmd *cobra.Command, arguments []string) error {
@@ -64,7 +69,8 @@ func newWait(p *plugin) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVarP(&options.selector, "selector", "l", "", "Wait for the workloads with these labels")
-	flags.BoolVarP(&options.everywhere, "all-namespaces", "A", false, "With -l, secret/NAME or configmap/NAME, check all namespaces")
+	options.namespaces.addTo(cmd, "With -l, secret/NAME or configmap/NAME, check all namespaces")
+	keysFlag(cmd, &options.keys, "With secret/NAME or configmap/NAME, the `keys` that are being rotated; changes of other keys do not count")
 	flags.BoolVar(&options.strict, "strict", false, "Fail if a Pod cannot be verified, for example below a StatefulSet partition")
 	flags.Var(&options.changedSince, "changed-since", "Also wait for a change since this time, such as 2026-11-30T04:12:00Z or 10m (ago)")
 	durationFlag(cmd, &options.timeout, "timeout", 0, "How long to wait; 0 means no limit")
@@ -82,15 +88,15 @@ func (o waitOptions) workloads(namespace string, arguments []string) (selection,
 		return chosen, err
 	case named && o.selector != "":
 		return chosen, errors.New("names cannot be combined with -l: remove the names or the flag")
-	case named && o.everywhere:
-		return chosen, errors.New("-A cannot be combined with the name of a workload: use -n NAMESPACE, or -A with -l")
+	case len(o.keys) > 0:
+		return chosen, errors.New("--key needs a Secret or ConfigMap: write secret/NAME in place of the workloads, or remove the flag")
 	case named:
-		return chosen, nil
+		return chosen, chosen.within(o.namespaces.chosen(namespace))
 	}
 	if chosen.labels, err = parseSelector(o.selector); err == nil && chosen.labels.Empty() {
 		err = errors.New("the names of the workloads are missing: write KIND/NAME, such as deployment/web, or -l SELECTOR")
 	}
-	chosen.everywhere = o.everywhere
+	chosen.in = o.namespaces.chosen(namespace)
 	return chosen, err
 }
 
@@ -103,7 +109,8 @@ const mostFailures = 20
 // waitGroup waits for several workloads. The failure of one does not end the wait for the others.
 type waitGroup struct {
 	*session
-	options waitOptions
+	options    waitOptions
+	namespaces connection.Namespaces
 	// began is the moment of the call. since is the time of --changed-since, zero without that flag.
 	began, since time.Time
 	several      bool
@@ -122,6 +129,7 @@ func waitForWorkloads(ctx context.Context, s *session, options waitOptions, argu
 		return err
 	}
 	g := &waitGroup{session: s, options: options, began: s.Now(), several: len(keys) > 1, inspectors: map[string]*inspect.Inspector{}}
+	g.namespaces = chosen.in
 	if g.since, err = options.changedSince.before(g.began); err != nil {
 		return err
 	}
@@ -194,18 +202,13 @@ func (g *waitGroup) fail(key workload.Key, err error) {
 	if g.several {
 		g.say("%s: failed: %v", g.name(key), err)
 	}
-	if g.options.everywhere {
+	if g.namespaces.Single() == "" {
 		err = fmt.Errorf("namespace %s: %w", key.Namespace, err)
 	}
 	g.failures = append(g.failures, err)
 }
 
-func (g *waitGroup) name(key workload.Key) string {
-	if g.options.everywhere {
-		return shown(key) + " in namespace " + key.Namespace
-	}
-	return shown(key)
-}
+func (g *waitGroup) name(key workload.Key) string { return nameIn(g.namespaces, key) }
 
 func gaveUp(ctx context.Context, name, last string) error {
 	if last == "" {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,15 +15,19 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/freshness"
+	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/internal/kubectl/explain"
 	"github.com/kick-dev/kick/internal/kubectl/inspect"
 	"github.com/kick-dev/kick/internal/kubectl/installation"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
 )
 
 // waiter waits for the changes that were made before it was created.
@@ -121,7 +126,51 @@ func (w *waiter) check(ctx context.Context) (checkResult, error) {
 	}
 	result, err := w.concludeSince(input)
 	result.typos = deps.Typos(target.Described().Annotations, target.Described().PodAnnotations)
-	return result, err
+	switch {
+	case err != nil:
+		return result, err
+	case result.over:
+		return result, w.checkUnfollowedSecrets(ctx, input.Facts.Pods)
+	default:
+		result.line += crashes(input.Facts.Pods, result.line)
+		return result, nil
+	}
+}
+
+// crashes continues a line with the crashing Pods that it does not name yet. The request only names them after half a minute.
+func crashes(pods []freshness.Pod, line string) string {
+	var names []string
+	for _, pod := range pods {
+		if pod.Crashing && !pod.Terminating() && !strings.Contains(line, pod.Name) {
+			names = append(names, pod.Name)
+		}
+	}
+	slices.Sort(names)
+	return scan.Crashes(names)
+}
+
+// checkUnfollowedSecrets fails unless the Pods are newer than the Secrets that the policies cover and KICK may not read. Nothing would
+// restart older Pods.
+func (w *waiter) checkUnfollowedSecrets(ctx context.Context, pods []freshness.Pod) error {
+	for _, reading := range w.readings {
+		if !reading.Unreadable {
+			continue
+		}
+		name, metadata := reading.Source.Entry(), source.Metadata(reading.Source.Kind)
+		err := w.cluster.Client.Get(ctx, types.NamespacedName{Namespace: w.key.Namespace, Name: reading.Source.Name}, metadata)
+		switch {
+		case apierrors.IsNotFound(err):
+		case apierrors.IsForbidden(err):
+			return fmt.Errorf("cannot verify %s for %s: %s, and you may not read it either; if Secrets should not count, set "+
+				"discovery.sourceKinds: [ConfigMap] in the policy", reading.Source, shown(w.key), policy.SecretsNotFollowed)
+		case err != nil:
+			return fmt.Errorf("read the metadata of %s: %w", name, err)
+		case freshness.ReadBefore(reading.Source, source.LastWrite(metadata), pods):
+			return fmt.Errorf("cannot verify %s for %s: some Pods are older than its last write, and %s; run: kubectl kick restart %s -n %s",
+				reading.Source, shown(w.key), policy.SecretsNotFollowed, name, w.key.Namespace)
+		}
+	}
+	return nil
 }
 
 // concludeSince is conclude with what --changed-since adds. The failure of an earlier restart does not end the wait for a new change.

@@ -19,7 +19,7 @@ func withdraw(ctx context.Context, s *session, chosen selection) error {
 	targets, failures := chosen.read(ctx, s.Cluster)
 	deadline := s.Now().Add(answerPatience)
 	for _, target := range targets {
-		name := shown(target.Key)
+		name := nameIn(chosen.in, target.Key)
 		var before, after *v1alpha1.KickRequest
 		err := retry.RetryOnConflict(retry.DefaultBackoff, func() (err error) {
 			before, after, err = removeManual(ctx, s, target)

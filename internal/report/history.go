@@ -38,6 +38,9 @@ func Why(record *v1alpha1.RestartRecord) string {
 		if manual.Override {
 			parts = append(parts, "with override")
 		}
+		if len(manual.OverrideSuspend) > 0 {
+			parts = append(parts, "despite the suspension of "+strings.Join(manual.OverrideSuspend, ", "))
+		}
 		if manual.Reason != "" {
 			parts = append(parts, fmt.Sprintf("reason: %q", manual.Reason))
 		}
@@ -89,6 +92,9 @@ func LogValues(record *v1alpha1.RestartRecord) []any {
 	}
 	if manual := record.Manual; manual != nil {
 		values = append(values, "requestedBy", manual.RequestedBy, "reason", manual.Reason, "override", manual.Override)
+		if len(manual.OverrideSuspend) > 0 {
+			values = append(values, "overrideSuspend", manual.OverrideSuspend)
+		}
 	}
 	if len(record.AlsoAsked) > 0 {
 		values = append(values, "alsoAskedBy", alsoAskedBy(record))

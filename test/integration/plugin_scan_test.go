@@ -166,9 +166,9 @@ var _ = Describe("kubectl kick scan", func() {
 	It("agrees with wait and explain, also after a quick restart and after a revert", func(ctx SpecContext) {
 		namespace, source, w := adoptedWeb(ctx)
 		editor := member(ctx, namespace, "edith", "edit")
-		agreeOnFresh := func(users ...[]string) {
+		agreeOnFresh := func(since string, users ...[]string) {
 			GinkgoHelper()
-			waited := shows(ctx, "wait", "secret/db", "--strict", "-n", namespace, "--timeout", patience.String())
+			waited := shows(ctx, "wait", "secret/db", since, "--strict", "-n", namespace, "--timeout", patience.String())
 			Expect(waited).To(ContainSubstring("no Pod in namespace " + namespace + " has an old value"))
 			shows(ctx, "wait", "deployment/web", "--strict", "-n", namespace, "--timeout", patience.String())
 			Expect(shows(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Fresh"`))
@@ -176,9 +176,9 @@ var _ = Describe("kubectl kick scan", func() {
 				Expect(scanned(ctx, append(user, "scan", "-n", namespace)...)).NotTo(HaveKey("secret/db deployment/web"), "as %v", user)
 			}
 		}
-		nextSecond() // The restart then probably falls into the second of the change.
+		since := rotationBegins() // The restart then probably falls into the second of the change.
 		rewrite(ctx, source, "2")
-		agreeOnFresh(editor)
+		agreeOnFresh(since, editor)
 
 		night, _ := nextNight()
 		change(ctx, everything(namespace), func(p *v1alpha1.KickPolicy) { p.Spec.Schedule = night })
@@ -190,9 +190,9 @@ var _ = Describe("kubectl kick scan", func() {
 		Expect(shows(ctx, "explain", "deployment/web", "-n", namespace, "-o", "json")).To(ContainSubstring(`"outcome": "Stale"`))
 		Expect(refuses(ctx, "wait", "secret/db", "-n", namespace, "--timeout", "3s")).To(ContainSubstring("timed out"))
 
-		nextSecond()
+		since = rotationBegins() // The return is intended.
 		rewrite(ctx, source, "2")
-		agreeOnFresh()
+		agreeOnFresh(since)
 		restarted(ctx, 1, w)
 	}, NodeTimeout(patience*2))
 })
@@ -256,7 +256,9 @@ var _ = Describe("kubectl kick wait for a source", func() {
 		Eventually(func() string { return refuses(ctx, append(wait, "3s")...) }).WithContext(ctx).Should(And(
 			ContainSubstring("2 of 3 Pods"), MatchRegexp(`job/export has the old value.*nothing will restart it`),
 			MatchRegexp(`deployment/legacy may have the old value.*nothing will restart it.*kubectl rollout restart deployment/legacy`)))
-		Expect(refuses(ctx, append(append(wait, patience.String()), member(ctx, namespace, "ci", "kick-restart")...)...)).To(And(
+		pipeline := member(ctx, namespace, "ci", "kick-restart")
+		startKick(ctx, append(pipeline, "wait", "secret/db", "-n", namespace)...).prints(ctx, "job/export has the old value")
+		Expect(refuses(ctx, append(pipeline, "wait", "secret/unfollowed", "-n", namespace)...)).To(And(
 			ContainSubstring("cannot check"), ContainSubstring("Secrets: you do not have permission")))
 
 		Expect(k8s.Delete(ctx, export, client.PropagationPolicy(metav1.DeletePropagationBackground))).To(Succeed())

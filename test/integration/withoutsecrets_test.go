@@ -48,6 +48,7 @@ var _ = Describe("KICK without Secrets", func() {
 		configureKick(ctx, "followSecrets=false")
 		since := bed.Audit().Mark()
 		policySays(ctx, policy, v1alpha1.ConditionSecretsFollowed, v1alpha1.ReasonSecretsNotFollowed, notFollowed)
+		nextSecond()
 		rewrite(ctx, password, "2")
 		nextSecond()
 		rewrite(ctx, settings, "2")
@@ -61,14 +62,15 @@ var _ = Describe("KICK without Secrets", func() {
 			in := append([]string{"-n", namespace}, user...)
 			Expect(complains(ctx, both, append([]string{"--strict", "--timeout", patience.String()}, user...)...)).To(
 				ContainSubstring("cannot verify Secret/db"))
-			Expect(shows(ctx, append([]string{"wait", "deployment/only", "--timeout", patience.String()}, in...)...)).To(
+			Expect(refuses(ctx, append([]string{"wait", "deployment/only", "--timeout", patience.String()}, in...)...)).To(
 				And(ContainSubstring("cannot verify Secret/db"), Not(ContainSubstring("have every change"))))
 			Expect(shows(ctx, append([]string{"explain", "deployment/only"}, in...)...)).To(
 				And(ContainSubstring("cannot be verified"), ContainSubstring("cannot verify Secret/db")))
 			out, remarks, err := kick(ctx, append([]string{"status"}, in...)...)
 			Expect(out+remarks, err).To(ContainSubstring(notFollowed))
 		}
-		scanned, _, _ := kick(ctx, "scan", "-n", namespace) // It fails, because it finds an old Pod.
+		Expect(shows(ctx, "wait", "deployment/both", "-n", namespace)).To(ContainSubstring("cannot verify Secret/db")) // Its Pod is newer.
+		scanned, _, _ := kick(ctx, "scan", "-n", namespace)                                                            // It fails, because it finds an old Pod.
 		Expect(scanned).To(And(ContainSubstring("kubectl kick restart deployment/only"), ContainSubstring(notFollowed)))
 		Expect(shows(ctx, "preview", "-f", manifest(everything(namespace)))).To(ContainSubstring("Warning: " + notFollowed))
 		examined, _, _ := kick(ctx, "doctor") // Other specs leave problems behind.

@@ -32,8 +32,8 @@ const (
 const (
 	// RancherAnnotation is the annotation of the Pod template by which Rancher's Redeploy restarts a workload.
 	RancherAnnotation = "cattle.io/timestamp"
-	// SourcesAnnotation asks how far KICK has read the sources of a workload, in a dry run of its request. The webhook Sources sets
-	// the value to the answer.
+	// SourcesAnnotation asks how far KICK has read the sources of a workload, in a dry run of its request. The value is empty, or
+	// names a source whose record is wanted too. The webhook Sources sets the value to the answer.
 	SourcesAnnotation = "kick.dev/sources"
 )
 

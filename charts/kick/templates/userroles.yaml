@@ -39,6 +39,10 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [list]
+{{- /* A Job can declare a source in its annotations. */}}
+- apiGroups: [batch]
+  resources: [jobs]
+  verbs: [list]
 {{- if not .Values.watchNamespaces }}
 {{- /* Cluster policies select by the labels of the namespace. A RoleBinding grants only its own namespace. */}}
 - apiGroups: [""]

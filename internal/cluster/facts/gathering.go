@@ -82,6 +82,7 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 		return err
 	}
 	g.Facts.Namespace, g.Facts.Name = g.Workload.Key.Namespace, g.Workload.Key.Name
+	g.Facts.Target = g.Workload.Key.ID().String()
 	g.Facts.Stamp, g.Facts.Owner = g.Workload.Stamp(), g.Workload.Owner()
 	g.Facts.CreatedAt, g.Facts.Rollout = g.Workload.Object().GetCreationTimestamp().Time, g.Workload.Rollout()
 	g.Facts.Labelled = g.Workload.Canary()
@@ -103,7 +104,8 @@ func (g *Gathering) Refresh(ctx context.Context) (err error) {
 func (g *Gathering) Gather(ctx context.Context, present *v1alpha1.KickRequest) error {
 	if present != nil {
 		g.Request, g.Facts.RequestGeneration = &present.Status, present.Generation
-		g.Facts.Manual, g.Facts.Proceed, g.Facts.Target = present.Spec.Manual, present.Spec.Proceed, g.Workload.Key.ID().String()
+		g.Facts.Manual = present.Spec.Manual
+		g.Facts.Proceed = present.Spec.Proceed
 	}
 	if err := g.Refresh(ctx); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
 	"github.com/kick-dev/kick/internal/core/assess"
@@ -42,6 +43,8 @@ type Reading struct {
 	FirstSight bool `json:"firstSight,omitempty"`
 	// FoundAt is that date, whatever has changed since. It is zero if KICK saw the source being created.
 	FoundAt time.Time `json:"foundAt,omitzero"`
+	// Record is the ledger's record, with numbers in place of digests. The webhook adds it for the source that the user has named.
+	Record *v1alpha1.SourceRecord `json:"record,omitempty"`
 }
 
 // Readings returns the readings of the sources that count for a workload, and of those that are unreadable, or required and missing.

@@ -70,6 +70,28 @@ func (s *Snapshot) Get(key source.Key) *observation.Record {
 	return &record
 }
 
+// Export returns the record of a source for a user who may not read the ledger, nil if there is none.
+func (s *Snapshot) Export(key source.Key) *v1alpha1.SourceRecord {
+	record, known := s.records[key]
+	if !known {
+		return nil
+	}
+	record.KeyID = ""
+	record.Certificates = nil
+	return new(encode(key.Source, record))
+}
+
+// Import reads an exported record. It returns nil for a record that is absent or unreadable.
+func Import(exported *v1alpha1.SourceRecord) *observation.Record {
+	if exported == nil {
+		return nil
+	}
+	if _, record, readable := decode(exported); readable {
+		return &record
+	}
+	return nil
+}
+
 // Ledgers is the number of ledger objects.
 func (s *Snapshot) Ledgers() int { return s.ledgers }
 

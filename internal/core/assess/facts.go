@@ -36,9 +36,10 @@ type Facts struct {
 	Reverts map[deps.Source]observation.Revert
 	// Manual is the restart that a person asked for, nil for none.
 	Manual *v1alpha1.ManualRestart
-	// Proceed is a person's word on the workload as a canary, nil for none. Target then names the workload, such as deployment/web.
+	// Proceed is a person's word on the workload as a canary, nil for none.
 	Proceed *v1alpha1.Proceed
-	Target  string
+	// Target names the workload, such as deployment/web.
+	Target string
 
 	// Owners is what the GitOps tools say about the workload, where a policy asks them.
 	Owners gitops.Facts

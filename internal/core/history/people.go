@@ -56,7 +56,7 @@ func servedBy(record *v1alpha1.RestartRecord) func(v1alpha1.ManualRestart) bool 
 func alsoAsked(wishes []v1alpha1.ManualRestart, answered *v1alpha1.ManualRestart) (earlier []v1alpha1.ManualRestart) {
 	for _, w := range wishes {
 		if answered != nil && (w.RequestedBy != answered.RequestedBy || !w.RequestedAt.Equal(&answered.RequestedAt)) {
-			w.Override, w.ClusterOverride = false, false
+			w.DropOverrides()
 			earlier = append(earlier, w)
 		}
 	}

@@ -79,12 +79,15 @@ func (s Stints) Redigested(old, next []byte) (kept Stints) {
 	return kept
 }
 
-// Numbered replaces the digests by numbers, which only show which values are equal. The value with the digest old gets next, and the
-// others get numbers from 2 on.
+// Numbered replaces the digests by numbers, which only show which values are equal. The value with the digest old gets next, an
+// absent key keeps no digest, and the others get numbers from 2 on.
 func (s Stints) Numbered(old, next []byte) Stints {
 	numbered := slices.Clone(s)
 	for i, stint := range s {
-		if numbered[i].Digest = next; !bytes.Equal(stint.Digest, old) {
+		switch {
+		case bytes.Equal(stint.Digest, old):
+			numbered[i].Digest = next
+		case stint.Digest != nil:
 			numbered[i].Digest = []byte{byte(2 + s.first(stint.Digest))}
 		}
 	}

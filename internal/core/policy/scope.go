@@ -31,12 +31,20 @@ func (p Policy) rank() int {
 // policy always applies, or a policy within the namespace would lift it.
 func ScopeOf(policies []Policy, workload Workload) Scope {
 	var selected []Policy
-	rank := 0
 	for _, policy := range policies {
 		if policy.SelectsWorkload(workload) {
-			if selected = append(selected, policy.For(workload)); !policy.OnlyRestrains {
-				rank = max(rank, policy.rank())
-			}
+			selected = append(selected, policy.For(workload))
+		}
+	}
+	return ranked(selected)
+}
+
+// ranked keeps the policies that apply, among those that select a workload. It modifies its argument.
+func ranked(selected []Policy) Scope {
+	rank := 0
+	for _, policy := range selected {
+		if !policy.OnlyRestrains {
+			rank = max(rank, policy.rank())
 		}
 	}
 	if rank == 0 {

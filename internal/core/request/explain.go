@@ -17,6 +17,8 @@ type Explanation struct {
 	// Gate holds the answer of each link, and Asked the input that the links saw.
 	Gate  []gate.Link
 	Asked gate.Input
+	// Emergency names the command that bypasses the freeze which blocks the restart, empty for none.
+	Emergency string
 }
 
 // Explain decides as Next does, and says why. The status is nil for a workload without a request. The facts have to be complete: live
@@ -28,5 +30,8 @@ func Explain(status *v1alpha1.KickRequestStatus, facts assess.Facts, settings Se
 	d.Assessment = &explained.Assessment
 	explained.Asked = restartOf(d).gateInput()
 	explained.Gate = gate.Links(explained.Asked)
+	if block := gate.Evaluate(explained.Asked); block != nil {
+		explained.Emergency = restartOf(d).emergencyAdvice(block)
+	}
 	return explained
 }

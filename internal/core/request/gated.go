@@ -27,7 +27,7 @@ func (r restart) gateInput() gate.Input {
 		collected = collected.And(r.Brings)
 	}
 	input := gate.Input{
-		Namespace: facts.Namespace, Scope: facts.Scope, Now: r.now,
+		Namespace: facts.Namespace, Scope: r.scope, Now: r.now,
 		Latest: collected.Latest(), Since: r.since(), Last: r.last(), Writers: facts.Writers,
 		Manual: r.Manual != nil, Override: r.override, ClusterOverride: r.override && r.Manual.ClusterOverride, Stale: len(r.Brings) > 0,
 		Missing: facts.Missing, Full: facts.Room.Full, Owners: facts.Owners, Release: facts.Release,
@@ -94,6 +94,32 @@ func (r restart) claim(recheckAt time.Time) gate.Claim {
 // since is when the request was opened.
 func (r restart) since() time.Time { return cmp.Or(r.OpenSince, r.now) }
 
+// emergencyAdvice names the command that bypasses the freeze behind a block. It is empty if the block has another cause, and if the
+// restart has that override already.
+func (r restart) emergencyAdvice(block *gate.Block) string {
+	freeze := r.scope.FreezeAt(r.now)
+	byFreeze := slices.Contains([]stored.Wait{stored.PolicySuspended, stored.OutsideSchedule, stored.NeverOpens}, block.Wait)
+	if freeze == nil || !byFreeze || r.settings.OverrideUnchecked {
+		return ""
+	}
+	if r.override && !freeze.Suspended {
+		return ""
+	}
+	return freeze.Advice(r.emergencyTarget() + " -n " + r.facts.Namespace)
+}
+
+// emergencyTarget is the source that most likely has leaked: the Secret that changed last. Otherwise it is a ConfigMap, or the workload.
+func (r restart) emergencyTarget() string {
+	for _, kind := range []v1alpha1.SourceKind{v1alpha1.Secret, v1alpha1.ConfigMap} {
+		for _, source := range r.Brings.Newest() {
+			if source.Kind == kind {
+				return source.Entry()
+			}
+		}
+	}
+	return r.facts.Target
+}
+
 // hold waits at the gate.
 func (r restart) hold(block *gate.Block, input gate.Input) Step {
 	message := block.Message
@@ -103,6 +129,9 @@ func (r restart) hold(block *gate.Block, input gate.Input) Step {
 	}
 	if block.ForCertificate {
 		message += r.runsOn() + ", so schedule.expiry lets the restart bypass the schedule at " + block.OpensAt
+	}
+	if advice := r.emergencyAdvice(block); advice != "" {
+		message += "; " + advice
 	}
 	step := Step{Status: r.status(block.Phase, block.Reason, message), RecheckAt: block.RecheckAt}
 	step.Status.Gate = &v1alpha1.Gate{

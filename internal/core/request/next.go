@@ -305,7 +305,7 @@ func (d decision) giveUp() Step {
 func (d decision) move(stamps bool) history.Move {
 	manual := d.facts.Manual.DeepCopy()
 	if manual != nil && d.settings.OverrideUnchecked {
-		manual.Override, manual.ClusterOverride = false, false
+		manual.DropOverrides()
 	}
 	move := history.Move{Before: d.before, Assessment: d.Assessment, Stamps: stamps, Wish: manual, Now: d.now}
 	if proceed, current := d.facts.Proceed, d.before.CurrentRollout; proceed != nil && current != nil && proceed.Stamp == current.ID() {

@@ -30,13 +30,20 @@ type restart struct {
 	decision
 	// override is true if the manual restart bypasses windows and GitOps. Without the webhook, every editor could set it.
 	override bool
+	// scope are the policies that the gate asks. A manual restart may override the suspension of some.
+	scope policy.Scope
 	// binding are the policies whose budgets and canaries block the restart in spite of that.
 	binding policy.Scope
 }
 
 func restartOf(d decision) restart {
-	override := d.asksForOverride() && !d.settings.OverrideUnchecked
-	return restart{d, override, d.facts.Scope.Despite(override, override && d.Manual.ClusterOverride)}
+	r := restart{decision: d, scope: d.facts.Scope, binding: d.facts.Scope}
+	if d.asksForOverride() && !d.settings.OverrideUnchecked {
+		r.override = true
+		r.scope = d.facts.Scope.ResumedFor(d.Manual)
+		r.binding = r.scope.Despite(true, d.Manual.ClusterOverride)
+	}
+	return r
 }
 
 func (d decision) asksForOverride() bool { return d.Manual != nil && d.Manual.Override }

@@ -53,6 +53,9 @@ func (s Schedule) Open(at time.Time) bool {
 	return !s.closed && allowed && !s.active(v1alpha1.WindowDeny, at)
 }
 
+// Denies reports whether a Deny window is active at the instant.
+func (s Schedule) Denies(at time.Time) bool { return s.active(v1alpha1.WindowDeny, at) }
+
 // Invalid reports whether the schedule is closed because it did not parse.
 func (s Schedule) Invalid() bool { return s.closed }
 

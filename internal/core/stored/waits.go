@@ -31,6 +31,9 @@ const (
 // Brief reports whether the wait soon ends by itself.
 func (w Wait) Brief() bool { return w.ends == soon }
 
+// WaitFor returns the wait with some reason.
+func WaitFor(reason string) Wait { return waits[reason] }
+
 // ReleaseWait returns the wait of a request that a release blocks, and false for any other. The status may be nil.
 func ReleaseWait(status *v1alpha1.KickRequestStatus) (Wait, bool) {
 	if status == nil {

@@ -39,7 +39,15 @@ func answerOf(in Input, r Report) Answer {
 		why = r.Gate[i].until(why)
 	}
 	open := func(state, toDo string) Answer {
-		return Answer{state + " (" + d.Reason + ")", why, cmp.Or(remedies[d.Reason], toDo)}
+		toDo = cmp.Or(remedies[d.Reason], toDo)
+		if r.emergency != "" && strings.Contains(why, r.emergency) {
+			why = strings.Replace(why, "; "+r.emergency, "", 1)
+			if d.Reason == v1alpha1.ReasonOutsideSchedule {
+				toDo = "wait"
+			}
+			toDo += "; " + r.emergency
+		}
+		return Answer{state + " (" + d.Reason + ")", why, toDo}
 	}
 	const wait, ask = "wait; to follow the progress, run: kubectl kick wait WORKLOAD", "ask for the missing permissions listed below"
 	switch {

@@ -113,6 +113,7 @@ func detailsOf(in Input) Report {
 		r.LatestChange = &latest
 	}
 	r.Gate = linksOf(in, explanation)
+	r.emergency = explanation.Emergency
 	if unknown := in.unknown(); unknown != "" && !explanation.TemplateUsedElsewhere {
 		r.Evidence, r.Verdict = unchecked(explanation.Changes), Verdict{Outcome: Undecided, Text: unknown}
 		r.Decision = undecidable(in)
@@ -210,6 +211,9 @@ func sourcesOf(in Input) []Source {
 		detail := cmp.Or(manual.Reason, "no reason given")
 		if manual.Override {
 			detail += "; with --override"
+		}
+		if len(manual.OverrideSuspend) > 0 {
+			detail += " --override-suspend"
 		}
 		sources = append(sources, Source{
 			Name: "Manual/" + manual.RequestedBy, Standing: Counts, ChangedAt: &at, Detail: detail, ReadBy: []string{"every container"},

@@ -42,6 +42,8 @@ type Report struct {
 	Answer Answer   `json:"-"`
 	// assumed is true if only adoption: Trust covers some change.
 	assumed bool
+	// emergency names the command that bypasses a freeze, empty for none.
+	emergency string
 }
 
 // Request summarizes the stored KickRequest of the workload.

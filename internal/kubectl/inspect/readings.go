@@ -12,6 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/internal/cluster/facts"
 	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 	"github.com/kick-dev/kick/webhooks/registration"
 )
@@ -34,9 +35,25 @@ func (i *Inspector) Readings(ctx context.Context, target *workload.Workload) (re
 }
 
 // AskForReadings asks KICK's webhook, in a dry run of the workload's request.
-func AskForReadings(ctx context.Context, writer client.Writer, target *workload.Workload) (readings []facts.Reading, err error) {
+func AskForReadings(ctx context.Context, writer client.Writer, target *workload.Workload) ([]facts.Reading, error) {
+	return ask(ctx, writer, target, "")
+}
+
+// AskAbout asks KICK's webhook for the reading of one source, with its record. It returns nil if KICK does not follow the source for
+// this workload.
+func AskAbout(ctx context.Context, writer client.Writer, target *workload.Workload, source deps.Source) (*facts.Reading, error) {
+	readings, err := ask(ctx, writer, target, source.Entry())
+	for _, reading := range readings {
+		if reading.Source == source && !reading.Unreadable {
+			return &reading, nil
+		}
+	}
+	return nil, err
+}
+
+func ask(ctx context.Context, writer client.Writer, target *workload.Workload, named string) (readings []facts.Reading, err error) {
 	question := connection.NewRequest(target)
-	question.Annotations = map[string]string{registration.SourcesAnnotation: ""}
+	question.Annotations = map[string]string{registration.SourcesAnnotation: named}
 	text, err := json.Marshal(question)
 	if err != nil {
 		return nil, fmt.Errorf("encode the question about the sources: %w", err)
@@ -49,7 +66,7 @@ func AskForReadings(ctx context.Context, writer client.Writer, target *workload.
 		return nil, fmt.Errorf("%w: %w", ErrNoAnswer, err)
 	case err != nil:
 		return nil, fmt.Errorf("ask KICK for its last read of the Secrets and ConfigMaps: %w", err)
-	case answer == "":
+	case answer == named:
 		return nil, fmt.Errorf("KICK does not watch namespace %s, or its webhook %s is missing; run `kubectl kick doctor`",
 			target.Key.Namespace, registration.Sources)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
@@ -34,6 +35,8 @@ type history struct {
 	reborn bool
 	// doubt says why the last change may be later than known, empty if it may not. assumption says the same where no wait will tell.
 	doubt, assumption string
+	// unread is true while KICK has yet to read the last write.
+	unread bool
 	// written is the last write by an owner of content. undated is a later change that KICK has told of, such as the removal of a key.
 	written, undated time.Time
 }
@@ -49,7 +52,8 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		Source:   Source{Namespace: key.Namespace, Kind: key.Kind, Name: key.Name, State: UpToDate, Consumers: []Consumer{}},
 		metadata: i.metadata(key),
 	}
-	if i.ledger != nil {
+	last, asked := i.answers[key]
+	if h.record = ledger.Import(last.Record); h.record == nil && i.ledger != nil {
 		h.record = i.ledger.Get(key)
 	}
 	if i.sources[key.Kind] == nil {
@@ -59,8 +63,13 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	if h.Missing = h.metadata == nil; h.Missing {
 		return h
 	}
+	if i.onlyAnswers && last.Read == "" {
+		h.doubt = "you may not read the " + string(key.Kind) + ", and KICK does not answer or has not read it yet"
+		h.unread = true
+		return h
+	}
 	h.written = source.LastWrite(h.metadata)
-	last, asked := i.answers[key]
+	followed = followed || last.Read != ""
 	if h.record != nil {
 		h.reborn, last.Read, last.ReadAt = h.record.Reborn, h.record.ResourceVersion, h.record.LastWrite
 	}
@@ -82,6 +91,7 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 	case i.now.Before(i.readBy(h.written)): // KICK records the removal of a key at once, and the labels of others never.
 		h.doubt = "KICK may not have read the last write yet, which takes up to " + inspect.AssumeReadAfter.String()
 	}
+	h.unread = h.doubt != ""
 	told := instant.Latest(requested, last.LastChange)
 	switch h.WrittenAt = h.written; {
 	case h.recorded() && !h.record.ChangedAt.Equal(h.record.FirstSight):

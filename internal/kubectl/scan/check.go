@@ -29,7 +29,7 @@ type checker struct {
 
 func (i *inventory) check() *Report {
 	c := checker{inventory: i, followed: map[source.Key]bool{}, histories: map[source.Key]*history{}}
-	report := &Report{Now: i.now.UTC(), Namespace: i.query.Namespace, Pods: i.pods, Sources: []Source{}, Unseen: i.unseen}
+	report := &Report{Now: i.now.UTC(), Namespace: i.namespace, In: i.query.In, Pods: i.pods, Sources: []Source{}, Unseen: i.unseen}
 	report.Notes, c.requested = i.remarks(), map[string]freshness.Changes{}
 	for _, request := range i.requests {
 		c.requested[request.Namespace] = c.requested[request.Namespace].And(changesIn(&request.Status))
@@ -53,7 +53,13 @@ func (i *inventory) check() *Report {
 			}
 		}
 	}
+	if i.query.Source.Name != "" {
+		c.checkWithoutPods()
+	}
 	for _, h := range c.histories {
+		if i.query.Source.Name != "" {
+			h.checkRotation(i.query.Rotation)
+		}
 		h.ChangedAt, h.WrittenAt = h.ChangedAt.UTC(), h.WrittenAt.UTC()
 		report.Sources = append(report.Sources, h.Source)
 	}
@@ -87,6 +93,9 @@ func (i *inventory) kickAbsent() bool { return i.kick == nil && !i.kickUnseen }
 func (i *inventory) counted(o *owner) []deps.Reference {
 	return slices.DeleteFunc(slices.Clone(o.references), func(reference deps.Reference) bool {
 		metadata := i.metadata(source.Key{Namespace: o.namespace, Source: reference.Source})
+		if metadata != nil && i.onlyAnswers { // An answer has no labels to select by.
+			return !o.scope.Wants(reference.Kind)
+		}
 		return metadata == nil || !o.scope.AdmitsSource(source.Described(reference, metadata))
 	})
 }
@@ -108,16 +117,43 @@ func (c *checker) checkOwner(o *owner) {
 			continue
 		}
 		u := use{owner: o, reference: reference, history: c.history(o.namespace, reference.Source), named: c.query.Source.Name != ""}
+		u.keys = c.query.Rotation.Keys
 		if n := slices.IndexFunc(review.Proofs, func(line *freshness.Line) bool { return line.Source == reference.Source }); n >= 0 {
 			u.line, u.review = review.Proofs[n], &review
 			u.trusted = u.line.Proof == freshness.ByTrust
 		}
 		consumer := u.consumer()
 		if consumer.State.Stale() {
-			consumer.Restart = c.restartOf(&u, consumer.Pods)
+			consumer.Target = c.targetOf(&u, consumer.Pods)
+			consumer.Restart = c.restartOf(&u, &consumer)
+		} else if u.named {
+			u.history.noteUnfinished(o, &review)
 		}
 		h := u.history
 		h.Consumers, h.State = append(h.Consumers, consumer), slices.MinFunc([]State{h.State, consumer.State}, State.compare)
+	}
+}
+
+// checkWithoutPods looks at the consumers of the query's source that have no Pod now.
+func (c *checker) checkWithoutPods() {
+	name := c.query.Source
+	add := func(namespace, consumer, why string) {
+		h := c.history(namespace, name)
+		h.Consumers = append(h.Consumers, Consumer{Owner: consumer, Finding: Finding{UpToDate, why}, Pods: []Pod{}})
+	}
+	for _, o := range c.owners {
+		if o.runsAs != "" || !o.refersTo(name) || usesSource(o.uses(), name) {
+			continue
+		}
+		if c.metadata(source.Key{Namespace: o.namespace, Source: name}) != nil {
+			c.history(o.namespace, name).noteUnfinished(o, new(c.review(o)))
+		}
+		if c.query.WithoutPods {
+			add(o.namespace, o.String(), "no running Pod uses it; a new Pod will read the current value")
+		}
+	}
+	for _, cronJob := range c.cronJobs {
+		add(cronJob.Namespace, "cronjob/"+cronJob.Name, "its next Job will read the current value")
 	}
 }
 
@@ -158,6 +194,8 @@ type use struct {
 	trusted bool
 	// named is true if the query names the source. Doubts then count that would be noise in a scan of all sources.
 	named bool
+	// keys are the only keys that count, empty for all.
+	keys []string
 }
 
 // lacking names the Pods that may not have the change.
@@ -180,13 +218,19 @@ func (u use) ofPod(pod *freshness.Pod, fetches []deps.Reference, lacks bool) Fin
 	name := u.reference.Source
 	checked, otherKeys := u.line != nil && !u.trusted, u.reference.Exceeds(deps.Find(u.owner.references, name))
 	covered := checked && !otherKeys
-	if covered || lacks || u.history.metadata == nil {
+	decided := covered || lacks
+	narrowed := len(u.keys) > 0
+	if narrowed { // The Pod may only lack a change of other keys.
+		u.reference, _ = onlyKeys(u.reference, u.keys)
+		decided = covered && !lacks
+	}
+	if decided || u.history.metadata == nil {
 		return u.finding(pod, lacks)
 	}
 	observed := facts.ObservedIn([]facts.Reading{u.history.reading(u.owner, policy.Scope{}, u.reference)})
 	changes := freshness.Changes{name: observed.Changes[name]}
 	later := u.line != nil && otherKeys && changes[name].Truncate(time.Second).After(u.line.ChangedAt)
-	if later || !checked {
+	if later || !checked || narrowed {
 		evidence := freshness.Evidence{Debuts: observed.Debuts, Returned: observed.Returned}
 		evidence.Pods = []freshness.Pod{*pod}
 		u.line, u.trusted = freshness.Check(evidence, changes).Of(changes)[0], u.trusted && !later
@@ -199,10 +243,19 @@ func (u *use) consumer() Consumer {
 	consumer, lacks := Consumer{Owner: u.owner.String()}, lacking(u.line)
 	for n := range u.owner.pods {
 		pod := &u.owner.pods[n]
-		if fetches := pod.FetchesOf(u.reference.Source); len(fetches) > 0 {
-			finding := u.ofPod(pod, fetches, lacks[pod.Name])
-			consumer.Pods = append(consumer.Pods, Pod{pod.Name, pod.ScheduledAt.UTC(), pod.Terminating(), finding})
+		fetches := pod.FetchesOf(u.reference.Source)
+		if len(fetches) == 0 {
+			continue
 		}
+		result := Pod{Name: pod.Name, ScheduledAt: pod.ScheduledAt.UTC(), Terminating: pod.Terminating()}
+		result.Crashing = pod.Crashing && !pod.Terminating()
+		if _, reads := onlyKeys(deps.Merge(fetches)[0], u.keys); len(u.keys) > 0 && !reads {
+			result.Unaffected = true
+			result.Finding = Finding{UpToDate, "the Pod reads none of the keys that you named"}
+		} else {
+			result.Finding = u.ofPod(pod, fetches, lacks[pod.Name])
+		}
+		consumer.Pods = append(consumer.Pods, result)
 	}
 	slices.SortFunc(consumer.Pods, func(a, b Pod) int { return cmp.Or(a.State.compare(b.State), cmp.Compare(a.Name, b.Name)) })
 	consumer.Finding = consumer.Pods[0].Finding

@@ -25,7 +25,6 @@ import (
 	"github.com/kick-dev/kick/internal/cluster/ledger"
 	"github.com/kick-dev/kick/internal/cluster/source"
 	"github.com/kick-dev/kick/internal/cluster/workload"
-	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/foreign"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
@@ -35,17 +34,43 @@ import (
 
 const pageSize = 1000
 
-// inventory is what a scan keeps of the cluster.
+// installed is what a scan reads of KICK itself, once for all namespaces.
+type installed struct {
+	// kick is nil if KICK was not found. kickUnseen is true if the user may not look for it.
+	kick       *installation.Manager
+	kickUnseen bool
+	// ledger is nil if the cluster has none, or the user may not read it.
+	ledger       facts.Records
+	ledgerUnseen bool
+}
+
+// readInstallation keeps the records of one namespace, or of all if that is empty.
+func readInstallation(ctx context.Context, cluster *connection.Cluster, namespace string) (found installed, err error) {
+	found.kick, err = cluster.Manager(ctx)
+	if found.kickUnseen = apierrors.IsForbidden(err); err != nil && !found.kickUnseen {
+		return found, err
+	}
+	switch records, err := ledger.Read(ctx, cluster.Client, cluster.KickNamespace, namespace); {
+	case err == nil:
+		found.ledger = records
+	case apierrors.IsForbidden(err):
+		found.ledgerUnseen = true
+	case !meta.IsNoMatchError(err): // A cluster need not have KICK's CRDs.
+		return found, err
+	}
+	return found, nil
+}
+
+// inventory is what a scan keeps of one namespace, or of the cluster if namespace is empty.
 type inventory struct {
 	*connection.Cluster
-	query Query
-	now   time.Time
+	installed
+	query     Query
+	namespace string
+	now       time.Time
 
-	// kick is nil if KICK was not found. kickUnseen is true if the user may not look for it, withoutSecrets if it follows no Secrets.
-	kick                       *installation.Manager
-	kickUnseen, withoutSecrets bool
-	// ledger is nil if the cluster has none, or the user may not read it.
-	ledger          facts.Records
+	// withoutSecrets is true if KICK follows no Secrets.
+	withoutSecrets  bool
 	policies        []v1alpha1.Policy
 	namespaceLabels map[string]labels.Set
 	requests        map[types.UID]*v1alpha1.KickRequest
@@ -53,12 +78,16 @@ type inventory struct {
 	policiesUnseen []string
 	// answers holds what KICK's webhook has said of a source. Read is empty if it was asked in vain.
 	answers map[source.Key]facts.Reading
+	// onlyAnswers is true if the user may not read the source of the query, so that the answers stand in for its metadata.
+	onlyAnswers bool
 	// sources holds the metadata by kind and namespace. It lacks the kinds that the user may not list.
 	sources   map[v1alpha1.SourceKind]metadataByName
 	workloads []*workload.Workload
 	// setOwners holds the controller of each ReplicaSet.
 	setOwners map[types.UID]*metav1.OwnerReference
 	owners    map[types.UID]*owner
+	// cronJobs are those that use the source of the query.
+	cronJobs []types.NamespacedName
 	// pods counts the Pods that have not finished, and csiPods those of them that mount a SecretProviderClass.
 	pods, csiPods int
 
@@ -77,28 +106,50 @@ type part struct {
 }
 
 // read lists the Pods last. A workload whose rollout is complete then has none of its former Pods in the list, except terminating ones.
-func read(ctx context.Context, cluster *connection.Cluster, query Query) (_ *inventory, err error) {
-	i := &inventory{Cluster: cluster, query: query, sources: map[v1alpha1.SourceKind]metadataByName{}}
-	i.kick, err = cluster.Manager(ctx)
-	if i.kickUnseen = apierrors.IsForbidden(err); err != nil && !i.kickUnseen {
-		return nil, err
+func (i *inventory) read(ctx context.Context) error {
+	i.sources = map[v1alpha1.SourceKind]metadataByName{}
+	if i.ledgerUnseen {
+		i.notes = append(i.notes, "For exact change times, you need permission to list kickledgers in namespace "+i.KickNamespace)
 	}
-	i.now = cluster.Now()
+	var sourcesUnseen []string
 	parts := []part{
 		{i.readWorkloads, "Workloads: you do not have permission to list Deployments, StatefulSets and DaemonSets", &i.unseen},
 		{i.readReplicaSets, "The owners of Pods: you do not have permission to list ReplicaSets", &i.unseen},
-		{i.readLedger, "For exact change times, you need permission to list kickledgers in namespace " + cluster.KickNamespace, &i.notes},
 		{i.readPolicies, "KICK may manage more workloads than shown: you lack permission to read its policies or namespace labels",
 			&i.policiesUnseen},
 		{i.readRequests, "The state of KICK's restarts is unknown: you do not have permission to list kickrequests", &i.notes},
 	}
+	if i.query.WithoutPods {
+		parts = append(parts, part{i.readCronJobs, "CronJobs: you do not have permission to list them", &i.unseen})
+	}
 	for _, kind := range source.Kinds() {
-		if query.Source.Kind == "" || query.Source.Kind == kind {
+		if i.query.Source.Kind == "" || i.query.Source.Kind == kind {
 			read := func(ctx context.Context) error { return i.readSources(ctx, kind) }
 			parts = append(parts, part{read,
-				string(kind) + "s: you do not have permission to list them, which the check needs to read their metadata", &i.unseen})
+				string(kind) + "s: you do not have permission to list them, which the check needs to read their metadata", &sourcesUnseen})
 		}
 	}
+	if err := readTogether(ctx, parts); err != nil {
+		return err
+	}
+	if err := cmp.Or(i.readPods(ctx), i.readJobs(ctx)); err != nil {
+		return err
+	}
+	if !i.query.WrittenBy.IsZero() {
+		if err := i.readLastWrite(ctx); err != nil {
+			return err
+		}
+	}
+	if !i.onlyAnswers {
+		i.unseen = append(i.unseen, sourcesUnseen...)
+	}
+	if i.pods == 0 {
+		return i.CheckNamespace(ctx, i.namespace)
+	}
+	return nil
+}
+
+func readTogether(ctx context.Context, parts []part) error {
 	failures := make([]error, len(parts))
 	var reads sync.WaitGroup
 	for n, p := range parts {
@@ -110,38 +161,7 @@ func read(ctx context.Context, cluster *connection.Cluster, query Query) (_ *inv
 		case apierrors.IsForbidden(err):
 			*parts[n].list = append(*parts[n].list, parts[n].forbidden)
 		case err != nil && !meta.IsNoMatchError(err): // A cluster need not have KICK's CRDs.
-			return nil, err
-		}
-	}
-	if err := i.readPods(ctx); err != nil {
-		return nil, err
-	}
-	if i.ledger == nil && !query.WrittenBy.IsZero() {
-		i.askKick(ctx)
-	}
-	return i, cmp.Or(i.readJobs(ctx), i.checkNamespace(ctx))
-}
-
-// askKick asks about the source of the query, by one managed consumer in each namespace.
-func (i *inventory) askKick(ctx context.Context) {
-	i.answers = map[source.Key]facts.Reading{}
-	for _, o := range i.owners {
-		key := source.Key{Namespace: o.namespace, Source: i.query.Source}
-		named := func(reference deps.Reference) bool { return reference.Source == key.Source }
-		if _, asked := i.answers[key]; asked || !slices.ContainsFunc(i.counted(o), named) {
-			continue
-		}
-		readings, _ := inspect.AskForReadings(ctx, i.Client, o.workload) // The result says that there was no answer.
-		readings = slices.DeleteFunc(readings, func(reading facts.Reading) bool { return reading.Source != key.Source })
-		i.answers[key] = append(readings, facts.Reading{})[0]
-	}
-}
-
-// checkNamespace fails for a namespace that does not exist, if the user may see that.
-func (i *inventory) checkNamespace(ctx context.Context) error {
-	if i.pods == 0 && i.query.Namespace != metav1.NamespaceAll {
-		if err := i.Client.Get(ctx, client.ObjectKey{Name: i.query.Namespace}, &corev1.Namespace{}); apierrors.IsNotFound(err) {
-			return fmt.Errorf("namespace %s was not found: check the name", i.query.Namespace)
+			return err
 		}
 	}
 	return nil
@@ -149,7 +169,7 @@ func (i *inventory) checkNamespace(ctx context.Context) error {
 
 // each visits the objects of a list page by page. An object that is kept has to be copied, or its whole page stays in memory.
 func (i *inventory) each(ctx context.Context, empty client.ObjectList, visit func(client.Object), options ...client.ListOption) error {
-	options = append(options, client.InNamespace(i.query.Namespace), client.Limit(pageSize))
+	options = append(options, client.InNamespace(i.namespace), client.Limit(pageSize))
 	for next, more := "", true; more; more = next != "" {
 		page := empty.DeepCopyObject().(client.ObjectList)
 		if err := i.Client.List(ctx, page, append(options, client.Continue(next))...); err != nil {
@@ -179,10 +199,10 @@ func (i *inventory) readSources(ctx context.Context, kind v1alpha1.SourceKind) (
 	switch name := i.query.Source.Name; {
 	case name == "":
 		err = i.each(ctx, list, keep)
-	case i.query.Namespace == metav1.NamespaceAll:
+	case i.namespace == metav1.NamespaceAll:
 		err = i.each(ctx, list, keep, client.MatchingFields{metav1.ObjectNameField: name})
 	default: // More users may get a source than list it.
-		if err = i.Client.Get(ctx, client.ObjectKey{Namespace: i.query.Namespace, Name: name}, named); err == nil {
+		if err = i.Client.Get(ctx, client.ObjectKey{Namespace: i.namespace, Name: name}, named); err == nil {
 			keep(named)
 		}
 	}
@@ -219,7 +239,7 @@ func (i *inventory) readWorkloads(ctx context.Context) (err error) {
 			return fmt.Errorf("list the workloads: %w", err)
 		}
 	}
-	i.workloads, err = (&workload.Client{Cache: listed, Live: i.Client}).InNamespace(ctx, i.query.Namespace)
+	i.workloads, err = (&workload.Client{Cache: listed, Live: i.Client}).InNamespace(ctx, i.namespace)
 	return err
 }
 
@@ -228,14 +248,6 @@ func (i *inventory) readReplicaSets(ctx context.Context) error {
 	return i.each(ctx, metadataList(appsv1.SchemeGroupVersion, "ReplicaSet"), func(set client.Object) {
 		i.setOwners[set.GetUID()] = metav1.GetControllerOf(set)
 	})
-}
-
-func (i *inventory) readLedger(ctx context.Context) error {
-	records, err := ledger.Read(ctx, i.Client, i.KickNamespace, i.query.Namespace)
-	if err == nil {
-		i.ledger = records
-	}
-	return err
 }
 
 func (i *inventory) readRequests(ctx context.Context) error {
@@ -251,18 +263,18 @@ func (i *inventory) readRequests(ctx context.Context) error {
 
 func (i *inventory) readPolicies(ctx context.Context) (err error) {
 	scopes := inspect.Scopes(i.Cluster, i.kick)
-	i.policies, err = scopes.Stored(ctx, i.query.Namespace)
+	i.policies, err = scopes.Stored(ctx, i.namespace)
 	i.policiesUnseen, i.withoutSecrets = inspect.UnseenPolicies(scopes), scopes.LacksSecrets(i.policies)
 	if err != nil || !slices.ContainsFunc(i.policies, func(p v1alpha1.Policy) bool { return p.GetNamespace() == "" }) {
 		return err
 	}
 	i.namespaceLabels = map[string]labels.Set{}
 	keep := func(namespace client.Object) { i.namespaceLabels[namespace.GetName()] = namespace.GetLabels() }
-	if i.query.Namespace == metav1.NamespaceAll {
+	if i.namespace == metav1.NamespaceAll {
 		return i.each(ctx, &corev1.NamespaceList{}, keep)
 	}
 	var own corev1.Namespace
-	err = i.Client.Get(ctx, client.ObjectKey{Name: i.query.Namespace}, &own)
+	err = i.Client.Get(ctx, client.ObjectKey{Name: i.namespace}, &own)
 	keep(&own)
 	return client.IgnoreNotFound(err)
 }

@@ -75,6 +75,20 @@ func (i *inventory) readJobs(ctx context.Context) error {
 	return err
 }
 
+// readCronJobs keeps the CronJobs whose Jobs use the source of the query.
+func (i *inventory) readCronJobs(ctx context.Context) error {
+	return i.each(ctx, &batchv1.CronJobList{}, func(object client.Object) {
+		job := &object.(*batchv1.CronJob).Spec.JobTemplate
+		declared := slices.Concat(deps.Declarations(job.Annotations), deps.Declarations(job.Spec.Template.Annotations))
+		if usesSource(deps.Extract(&job.Spec.Template.Spec), i.query.Source) || slices.Contains(declared, i.query.Source) {
+			i.cronJobs = append(i.cronJobs, client.ObjectKeyFromObject(object))
+		}
+	})
+}
+
+// refersTo reports whether the template or the annotations of an owner name a source.
+func (o *owner) refersTo(name deps.Source) bool { return usesSource(o.references, name) }
+
 // declare adds the sources that a Pod or Job declares. A workload has only its own declarations.
 func (o *owner) declare(object client.Object) {
 	if o != nil && o.workload == nil {

@@ -15,6 +15,8 @@ import (
 	"github.com/kick-dev/kick/internal/core/deps"
 	"github.com/kick-dev/kick/internal/core/freshness"
 	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // Restart says what would replace the stale Pods of an owner.
@@ -26,6 +28,9 @@ type Restart struct {
 	Unknown bool `json:"unknown,omitempty"`
 	// Remedy is what a person can do: a command, where there is one.
 	Remedy string `json:"remedy,omitempty"`
+	// Freeze names the suspension or the Deny window that blocks the restart. Emergency then names the command that bypasses it.
+	Freeze    string `json:"freeze,omitempty"`
+	Emergency string `json:"emergency,omitempty"`
 }
 
 // restartAnnotations ask other operators for a restart, by the API group and kind of the Pods' controller.
@@ -34,7 +39,61 @@ var restartAnnotations = map[string]string{
 	"postgresql.cnpg.io/Cluster":    v1alpha1.RestartedAtAnnotation + `="$(date -u +%FT%TZ)"`,
 }
 
-func (i *inventory) restartOf(u *use, pods []Pod) Restart {
+func (i *inventory) restartOf(u *use, consumer *Consumer) Restart {
+	o := u.owner
+	if consumer.Target == nil {
+		return i.restarterOf(u, consumer.Pods)
+	}
+	manual := o.waitingManual()
+	begun := o.request != nil && consumer.Target.Restarted(&o.request.Status)
+	restart := i.restarterOf(u, consumer.Pods)
+	if begun || manual != nil {
+		restart = u.requestedRestart(restart)
+	}
+	scope := o.scope.ResumedFor(manual)
+	if manual != nil && !scope.Suspended() {
+		scope = scope.Despite(manual.Override, manual.ClusterOverride)
+	}
+	if freeze := scope.FreezeAt(i.now); freeze != nil && !begun {
+		// Among all namespaces, other teams may have unrelated sources of the same name.
+		in := i.query.In
+		if i.query.Source.Name == "" {
+			in = connection.Only(o.namespace)
+		}
+		target := u.reference.Entry() + " " + in.Flags()
+		if len(u.keys) > 0 {
+			target += " --key " + strings.Join(u.keys, ",")
+		}
+		restart.Freeze = freeze.Cause
+		restart.Emergency = freeze.Advice(target)
+	}
+	return restart
+}
+
+// waitingManual returns the manual restart that has not begun, nil for none.
+func (o *owner) waitingManual() *v1alpha1.ManualRestart {
+	if o.request == nil || !stored.WishWaits(o.request) {
+		return nil
+	}
+	return o.request.Spec.Manual
+}
+
+// requestedRestart corrects the answer for a restart that is running or was requested manually. Such a restart also delivers the sources
+// that KICK does not follow.
+func (u *use) requestedRestart(otherwise Restart) Restart {
+	o := u.owner
+	status := &o.request.Status
+	suspended := status.Phase != v1alpha1.PhaseExecuting && o.scope.ResumedFor(o.waitingManual()).Suspended()
+	stalled := meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled)
+	state := o.workload.Rollout()
+	if status.Phase.Terminal() || suspended || stalled || state.Paused || state.Partial {
+		return otherwise
+	}
+	return Restart{Automatic: true, Summary: "KICK (" + cmp.Or(status.Ready().Reason, string(v1alpha1.PhasePending)) + ")"}
+}
+
+// restarterOf says what would replace the stale Pods if nobody asks for a restart.
+func (i *inventory) restarterOf(u *use, pods []Pod) Restart {
 	o := u.owner
 	target := fmt.Sprintf("%s -n %s", o, o.namespace)
 	leaving := !slices.ContainsFunc(pods, func(pod Pod) bool { return pod.State.Stale() && !pod.Terminating })
@@ -85,10 +144,11 @@ func (i *inventory) restartOf(u *use, pods []Pod) Restart {
 func (u *use) restartByKick(target string) Restart {
 	o, state, explain := u.owner, u.review.Rollout, "kubectl kick explain "+target
 	stalled := o.request != nil && meta.IsStatusConditionTrue(o.request.Status.Conditions, v1alpha1.ConditionStalled)
+	overridden := o.request != nil && !o.scope.ResumedFor(o.request.Spec.Manual).Suspended() && len(u.review.Brings) == 0
 	// The request reports the crashes until the restart for a correction has begun.
 	correctionWaits := stalled && o.request.Status.Ready().Reason == v1alpha1.ReasonPodsCrashing && u.review.BringsToCrashingPods()
 	switch {
-	case o.scope.Suspended():
+	case o.scope.Suspended() && !overridden:
 		return Restart{Summary: "its policy is suspended", Remedy: explain}
 	case o.scope.DryRun():
 		return Restart{Summary: "its policy is in dry-run mode", Remedy: explain}
@@ -138,6 +198,13 @@ func (o *owner) otherRestart() Restart {
 func (r *Report) nextStep() (step string) {
 	for _, source := range r.Sources {
 		for _, consumer := range source.Consumers {
+			if restart := consumer.Restart; restart.Freeze != "" {
+				return "wait, because " + restart.Freeze + "; " + restart.Emergency
+			}
+		}
+	}
+	for _, source := range r.Sources {
+		for _, consumer := range source.Consumers {
 			switch restart := consumer.Restart; {
 			case restart.Automatic:
 				step = cmp.Or(step, "kubectl kick wait "+source.Entry()+" -n "+source.Namespace)
@@ -155,9 +222,9 @@ func (r *Report) nextStep() (step string) {
 		return "fix the annotations that the warnings name"
 	case !r.Verified():
 		return "kubectl kick explain " + r.Sources[0].Entry() + " -n " + r.Sources[0].Namespace
-	case r.Namespace != "":
+	case !r.In.All():
 		return "check all namespaces with kubectl kick scan -A"
 	default:
-		return "after a rotation, and before you revoke the old value, run kubectl kick wait secret/NAME -A --strict"
+		return "after a rotation, and before you revoke the old value, run kubectl kick wait secret/NAME --strict --changed-since TIME"
 	}
 }

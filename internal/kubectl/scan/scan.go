@@ -8,24 +8,31 @@ import (
 	"slices"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
 	"github.com/kick-dev/kick/internal/core/assess"
 	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
 	"github.com/kick-dev/kick/internal/kubectl/connection"
 )
 
 // Query says what to check. The zero value stands for all Pods and sources of the cluster.
 type Query struct {
-	Namespace string
+	In connection.Namespaces
 	// Labels and Pod narrow the Pods, by their labels and to one name.
 	Labels labels.Selector
 	Pod    string
 	// Source narrows the sources to those of one kind and name. The report then also lists the ones that no Pod uses.
 	Source deps.Source
+	// WithoutPods adds the CronJobs that use that source, and the workloads that have no Pod now.
+	WithoutPods bool
+	// Rotation says which values of that source are being replaced. Only its keys count for the Pods, if it names any.
+	Rotation observation.Rotation
 	// WrittenBy is the time up to which writes count, zero for the timestamp of each write. The removal of a key has no timestamp.
-	// If it is set and the user may not read the ledger, the scan asks KICK's webhook in a dry run.
+	// If it is set and the user may not read the ledger or the source, the scan asks KICK's webhook in a dry run.
 	WrittenBy time.Time
 }
 
@@ -60,8 +67,10 @@ func (s State) Stale() bool { return s.compare(Unknown) < 0 }
 // Report is the result of a scan. The plugin prints it as JSON, so it holds no label or annotation of any source.
 type Report struct {
 	Now time.Time `json:"now"`
-	// Namespace is empty for all namespaces.
-	Namespace string `json:"namespace,omitempty"`
+	// Namespace is set for a scan of one namespace. Namespaces lists those that a list or a selector has chosen. Both are empty for all.
+	Namespace  string                `json:"namespace,omitempty"`
+	Namespaces []string              `json:"namespaces,omitempty"`
+	In         connection.Namespaces `json:"-"`
 	// Pods counts the Pods that have not finished.
 	Pods int `json:"pods"`
 	// Sources has the worst first.
@@ -86,6 +95,8 @@ type Source struct {
 	// Missing is true if the source does not exist.
 	Missing   bool       `json:"missing,omitempty"`
 	Consumers []Consumer `json:"consumers"`
+	// Rotation is set if the query names the source.
+	Rotation Rotation `json:"-"`
 }
 
 // Consumer is an owner of Pods that use a source. State and Why are those of its worst Pod.
@@ -96,6 +107,8 @@ type Consumer struct {
 	Pods []Pod `json:"pods"`
 	// Restart is set if some Pod is stale.
 	Restart Restart `json:"restart,omitzero"`
+	// Target is set if a manual restart would replace stale Pods.
+	Target *Target `json:"-"`
 }
 
 // Pod is the result for one Pod and one source.
@@ -103,6 +116,9 @@ type Pod struct {
 	Name        string    `json:"name"`
 	ScheduledAt time.Time `json:"scheduledAt,omitzero"`
 	Terminating bool      `json:"terminating,omitempty"`
+	Crashing    bool      `json:"crashing,omitempty"`
+	// Unaffected is true if the Pod reads none of the keys that the query names.
+	Unaffected bool `json:"-"`
 	Finding
 }
 
@@ -112,13 +128,61 @@ type Finding struct {
 	Why   string `json:"why"`
 }
 
-// Run reads the cluster and checks the Pods.
+// parallelNamespaces is how many of the chosen namespaces are read at the same time.
+const parallelNamespaces = 8
+
+// Run reads the cluster and checks the Pods. It reads chosen namespaces one by one, because the user may have no permission beyond them.
 func Run(ctx context.Context, cluster *connection.Cluster, query Query) (*Report, error) {
-	found, err := read(ctx, cluster, query)
+	kick, err := readInstallation(ctx, cluster, query.In.Single())
 	if err != nil {
 		return nil, err
 	}
-	return found.check(), nil
+	namespaces, err := cluster.Resolve(ctx, query.In)
+	if err != nil {
+		return nil, err
+	}
+	parts, failures := make([]*Report, len(namespaces)), make([]error, len(namespaces))
+	workqueue.ParallelizeUntil(ctx, parallelNamespaces, len(namespaces), func(n int) {
+		i := &inventory{Cluster: cluster, installed: kick, query: query, namespace: namespaces[n], now: cluster.Now()}
+		if failures[n] = i.read(ctx); failures[n] == nil {
+			parts[n] = i.check()
+		}
+	})
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if len(parts) == 1 && query.In.Selector == nil {
+		return parts[0], failures[0]
+	}
+	whole := &Report{Now: cluster.Now().UTC(), In: query.In, Namespaces: namespaces, Sources: []Source{}}
+	for n, part := range parts {
+		switch {
+		case apierrors.IsForbidden(failures[n]):
+			whole.Unseen = append(whole.Unseen, "Namespace "+namespaces[n]+": you do not have permission to list its Pods")
+		case failures[n] != nil:
+			return nil, failures[n]
+		default:
+			whole.add(part, namespaces[n])
+		}
+	}
+	whole.sort()
+	whole.Next = whole.nextStep()
+	return whole, nil
+}
+
+// add merges the report of one namespace.
+func (r *Report) add(part *Report, namespace string) {
+	r.Pods += part.Pods
+	r.Sources = append(r.Sources, part.Sources...)
+	r.Warnings = append(r.Warnings, part.Warnings...)
+	for _, unseen := range part.Unseen {
+		r.Unseen = append(r.Unseen, "Namespace "+namespace+": "+unseen)
+	}
+	for _, note := range part.Notes {
+		if !slices.Contains(r.Notes, note) {
+			r.Notes = append(r.Notes, note)
+		}
+	}
 }
 
 // sort puts the worst first, then goes by rank, and then puts first the source that has been old for longest.
@@ -156,6 +220,16 @@ func (s *Source) Entry() string { return deps.Source{Kind: s.Kind, Name: s.Name}
 func (c *Consumer) Affected() (names []string) {
 	for _, pod := range c.Pods {
 		if pod.State != UpToDate {
+			names = append(names, pod.Name)
+		}
+	}
+	return names
+}
+
+// Crashing names the Pods that crash.
+func (c *Consumer) Crashing() (names []string) {
+	for _, pod := range c.Pods {
+		if pod.Crashing {
 			names = append(names, pod.Name)
 		}
 	}

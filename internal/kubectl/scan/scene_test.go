@@ -95,7 +95,7 @@ func (s *scene) check() *Report {
 		w, _ = workload.Of(s.target(s.web))
 	}
 	i := &inventory{
-		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: s.query, now: at(1000), kick: s.kick, ledger: s,
+		Cluster: &connection.Cluster{KickNamespace: "kick-system"}, query: s.query, now: at(1000), installed: installed{kick: s.kick, ledger: s},
 		sources:   map[v1alpha1.SourceKind]metadataByName{v1alpha1.Secret: {}},
 		workloads: []*workload.Workload{w}, setOwners: map[types.UID]*metav1.OwnerReference{"set": new(w.OwnerReference())},
 		requests: map[types.UID]*v1alpha1.KickRequest{}, answers: s.answers, policiesUnseen: s.policiesUnseen, withoutSecrets: s.withoutSecrets,

@@ -6,7 +6,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -82,10 +81,10 @@ func (r *Report) WriteTable(out io.Writer, wide bool) error {
 }
 
 func (r *Report) summary(stale int) string {
-	pods := words.Count(r.Pods, "Pod", "Pods") + " in " + r.Where()
+	pods := words.Count(r.Pods, "Pod", "Pods") + " in " + r.In.String()
 	switch {
 	case r.Pods == 0:
-		return "Found no running Pod to check in " + r.Anywhere() + "."
+		return "Found no running Pod to check in " + r.In.Any() + "."
 	case stale > 0:
 		return fmt.Sprintf("Checked %s: %d may have an old value.", pods, stale)
 	case !r.Verified():
@@ -154,19 +153,6 @@ func Limited(lines []string) []string {
 	return append(slices.Clip(lines[:mostRemarks]), fmt.Sprintf("… and %d more", len(lines)-mostRemarks))
 }
 
-// Where names the namespaces of the report.
-func (r *Report) Where() string {
-	if r.Namespace == "" {
-		return "all namespaces"
-	}
-	return "namespace " + r.Namespace
-}
-
-// Anywhere is Where for a negative sentence.
-func (r *Report) Anywhere() string {
-	return strings.Replace(r.Where(), "all namespaces", "any namespace", 1)
-}
-
 // Age says how long ago the source was changed or written.
 func (s *Source) Age(now time.Time) string {
 	ago := duration.HumanDuration(max(0, now.Sub(s.Time()))) + " ago"
@@ -184,17 +170,26 @@ func (s *Source) Age(now time.Time) string {
 
 // Sentence gives the state of a consumer, and what follows from it.
 func (c *Consumer) Sentence() string {
-	if c.State == UpToDate {
-		return c.Owner + ": up to date"
+	switch {
+	case len(c.Pods) == 0:
+		return c.Owner + ": " + c.Why
+	case c.State == UpToDate:
+		return c.Owner + ": up to date" + Crashes(c.Crashing())
 	}
 	said := fmt.Sprintf("%s %s in %d of %s", c.Owner, predicates[c.State], len(c.Affected()), words.Count(len(c.Pods), "Pod", "Pods"))
+	if !c.State.Stale() {
+		return said + ", because " + c.Why + Crashes(c.Crashing())
+	}
+	said += Crashes(c.Crashing())
 	switch restart := c.Restart; {
-	case !c.State.Stale():
-		return said + ", because " + c.Why
+	case restart.Automatic && restart.Freeze != "":
+		return said + "; waiting for " + restart.Summary + ", because " + restart.Freeze
 	case restart.Automatic:
 		return said + "; waiting for " + restart.Summary
 	case restart.Unknown:
 		return said + "; " + restart.Summary
+	case restart.Freeze != "":
+		return said + "; nothing will restart it, because " + restart.Summary + " (" + restart.Freeze + ")"
 	default:
 		return said + "; nothing will restart it, because " + restart.Summary + "; to fix: " + restart.Remedy
 	}

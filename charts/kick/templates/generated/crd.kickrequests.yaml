@@ -108,12 +108,23 @@ spec:
                   override:
                     description: |-
                       override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                      It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
-                      checks for an Argo Rollout.
+                      It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
+                      Rollout. To bypass a suspended policy, also set overrideSuspend.
 
                       To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                       permission. Defaults to false.
                     type: boolean
+                  overrideSuspend:
+                    description: |-
+                      overrideSuspend lists suspended policies, as KickPolicy/NAME or ClusterKickPolicy/NAME. KICK treats them as not suspended for this
+                      one restart. To set it, you need override and the permission to update or patch each listed policy. "kubectl kick restart --override
+                      --override-suspend" sets it.
+                    items:
+                      maxLength: 271
+                      type: string
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
                   reason:
                     description: reason is an optional note on why you requested the
                       restart. It is kept in the restart history.
@@ -504,12 +515,23 @@ spec:
                             override:
                               description: |-
                                 override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                                It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
-                                checks for an Argo Rollout.
+                                It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
+                                Rollout. To bypass a suspended policy, also set overrideSuspend.
 
                                 To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                                 permission. Defaults to false.
                               type: boolean
+                            overrideSuspend:
+                              description: |-
+                                overrideSuspend lists suspended policies, as KickPolicy/NAME or ClusterKickPolicy/NAME. KICK treats them as not suspended for this
+                                one restart. To set it, you need override and the permission to update or patch each listed policy. "kubectl kick restart --override
+                                --override-suspend" sets it.
+                              items:
+                                maxLength: 271
+                                type: string
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
                             reason:
                               description: reason is an optional note on why you requested
                                 the restart. It is kept in the restart history.
@@ -604,12 +626,23 @@ spec:
                           override:
                             description: |-
                               override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                              It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
-                              checks for an Argo Rollout.
+                              It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
+                              Rollout. To bypass a suspended policy, also set overrideSuspend.
 
                               To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                               permission. Defaults to false.
                             type: boolean
+                          overrideSuspend:
+                            description: |-
+                              overrideSuspend lists suspended policies, as KickPolicy/NAME or ClusterKickPolicy/NAME. KICK treats them as not suspended for this
+                              one restart. To set it, you need override and the permission to update or patch each listed policy. "kubectl kick restart --override
+                              --override-suspend" sets it.
+                            items:
+                              maxLength: 271
+                              type: string
+                            maxItems: 16
+                            type: array
+                            x-kubernetes-list-type: atomic
                           reason:
                             description: reason is an optional note on why you requested
                               the restart. It is kept in the restart history.
@@ -891,12 +924,23 @@ spec:
                           override:
                             description: |-
                               override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                              It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
-                              checks for an Argo Rollout.
+                              It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
+                              Rollout. To bypass a suspended policy, also set overrideSuspend.
 
                               To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                               permission. Defaults to false.
                             type: boolean
+                          overrideSuspend:
+                            description: |-
+                              overrideSuspend lists suspended policies, as KickPolicy/NAME or ClusterKickPolicy/NAME. KICK treats them as not suspended for this
+                              one restart. To set it, you need override and the permission to update or patch each listed policy. "kubectl kick restart --override
+                              --override-suspend" sets it.
+                            items:
+                              maxLength: 271
+                              type: string
+                            maxItems: 16
+                            type: array
+                            x-kubernetes-list-type: atomic
                           reason:
                             description: reason is an optional note on why you requested
                               the restart. It is kept in the restart history.
@@ -990,12 +1034,23 @@ spec:
                         override:
                           description: |-
                             override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                            It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
-                            checks for an Argo Rollout.
+                            It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
+                            Rollout. To bypass a suspended policy, also set overrideSuspend.
 
                             To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                             permission. Defaults to false.
                           type: boolean
+                        overrideSuspend:
+                          description: |-
+                            overrideSuspend lists suspended policies, as KickPolicy/NAME or ClusterKickPolicy/NAME. KICK treats them as not suspended for this
+                            one restart. To set it, you need override and the permission to update or patch each listed policy. "kubectl kick restart --override
+                            --override-suspend" sets it.
+                          items:
+                            maxLength: 271
+                            type: string
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: atomic
                         reason:
                           description: reason is an optional note on why you requested
                             the restart. It is kept in the restart history.
@@ -1280,12 +1335,23 @@ spec:
                     override:
                       description: |-
                         override lets the restart bypass closed windows, GitOps checks, Helm and Argo Rollouts releases, PodDisruptionBudgets and canaries.
-                        It does not bypass a suspended policy, a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction
-                        checks for an Argo Rollout.
+                        It does not bypass a dry run, a missing Secret or ConfigMap, the concurrency limits, or the downtime and eviction checks for an Argo
+                        Rollout. To bypass a suspended policy, also set overrideSuspend.
 
                         To set it, you need the RBAC verb "override" on kickrequests. KICK ignores the field if it runs without the webhook that checks this
                         permission. Defaults to false.
                       type: boolean
+                    overrideSuspend:
+                      description: |-
+                        overrideSuspend lists suspended policies, as KickPolicy/NAME or ClusterKickPolicy/NAME. KICK treats them as not suspended for this
+                        one restart. To set it, you need override and the permission to update or patch each listed policy. "kubectl kick restart --override
+                        --override-suspend" sets it.
+                      items:
+                        maxLength: 271
+                        type: string
+                      maxItems: 16
+                      type: array
+                      x-kubernetes-list-type: atomic
                     reason:
                       description: reason is an optional note on why you requested
                         the restart. It is kept in the restart history.

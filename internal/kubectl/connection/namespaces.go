@@ -1,0 +1,109 @@
+package connection
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// Namespaces are the namespaces that a command works in: those with some names or those with some labels. The zero value stands for all.
+type Namespaces struct {
+	Names    []string
+	Selector labels.Selector
+}
+
+// Only stands for one namespace.
+func Only(name string) Namespaces { return Namespaces{Names: []string{name}} }
+
+// Single returns the name of the only namespace, and is empty if there may be several.
+func (n Namespaces) Single() string {
+	if len(n.Names) == 1 {
+		return n.Names[0]
+	}
+	return ""
+}
+
+// All reports whether nothing narrows the namespaces.
+func (n Namespaces) All() bool { return len(n.Names) == 0 && n.Selector == nil }
+
+// String continues the word "in".
+func (n Namespaces) String() string {
+	switch {
+	case n.All():
+		return "all namespaces"
+	case n.Selector != nil:
+		return "the namespaces with the labels " + n.Selector.String()
+	case n.Single() != "":
+		return "namespace " + n.Single()
+	default:
+		return "namespaces " + words.First(5, n.Names, 0)
+	}
+}
+
+// Any is String for a negative sentence.
+func (n Namespaces) Any() string {
+	if n.All() {
+		return "any namespace"
+	}
+	return n.String()
+}
+
+// Flags are the flags that choose the same namespaces in another command.
+func (n Namespaces) Flags() string {
+	switch {
+	case n.All():
+		return "-A"
+	case n.Selector != nil:
+		return "--namespace-selector '" + n.Selector.String() + "'"
+	case n.Single() != "":
+		return "-n " + n.Single()
+	default:
+		return "--namespaces " + strings.Join(n.Names, ",")
+	}
+}
+
+// Resolve returns the namespaces to list objects in. One empty name stands for all namespaces.
+func (c *Cluster) Resolve(ctx context.Context, chosen Namespaces) (names []string, err error) {
+	switch {
+	case chosen.All():
+		return []string{metav1.NamespaceAll}, nil
+	case chosen.Selector == nil:
+		return chosen.Names, nil
+	}
+	var list metav1.PartialObjectMetadataList
+	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("NamespaceList"))
+	err = c.Client.List(ctx, &list, client.MatchingLabelsSelector{Selector: chosen.Selector})
+	switch {
+	case apierrors.IsForbidden(err):
+		return nil, fmt.Errorf("--namespace-selector needs the permission to list namespaces; name them with --namespaces instead: %w", err)
+	case err != nil:
+		return nil, fmt.Errorf("list the namespaces: %w", err)
+	case len(list.Items) == 0:
+		return nil, fmt.Errorf("--namespace-selector %s selects no namespace: check the labels", chosen.Selector)
+	}
+	for _, namespace := range list.Items {
+		names = append(names, namespace.Name)
+	}
+	slices.Sort(names)
+	return names, nil
+}
+
+// CheckNamespace fails for a namespace that does not exist, if the user may see that.
+func (c *Cluster) CheckNamespace(ctx context.Context, name string) error {
+	if name == metav1.NamespaceAll {
+		return nil
+	}
+	if err := c.Client.Get(ctx, client.ObjectKey{Name: name}, &corev1.Namespace{}); apierrors.IsNotFound(err) {
+		return fmt.Errorf("namespace %s was not found: check the name", name)
+	}
+	return nil
+}

@@ -1,0 +1,107 @@
+package kubectl
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+)
+
+// namespaceFlags choose the namespaces of scan, explain, wait and restart.
+type namespaceFlags struct {
+	all      bool
+	names    []string
+	selector labels.Selector
+}
+
+// addTo adds the flags to a command. An empty value is an error, because an unset variable in a script would change the question.
+func (f *namespaceFlags) addTo(cmd *cobra.Command, allUsage string) {
+	flags := cmd.Flags()
+	flags.BoolVarP(&f.all, "all-namespaces", "A", false, allUsage)
+	flags.Func("namespaces", "Use the namespaces with these `names`, separated by commas", f.addNames)
+	flags.Func("namespace-selector", "Use the namespaces with these `labels`, such as team=shop", f.setSelector)
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error { return f.check(cmd.Flag("namespace")) }
+}
+
+func (f *namespaceFlags) addNames(list string) error {
+	names := words.Split(list)
+	if len(names) == 0 {
+		return errors.New("write the names of namespaces, such as shop,billing")
+	}
+	for _, name := range names {
+		if len(validation.IsDNS1123Label(name)) > 0 {
+			return fmt.Errorf("%q is not the name of a namespace: write names with commas, or use --namespace-selector for labels", name)
+		}
+		if !slices.Contains(f.names, name) {
+			f.names = append(f.names, name)
+		}
+	}
+	return nil
+}
+
+func (f *namespaceFlags) setSelector(text string) (err error) {
+	if f.selector, err = labels.Parse(text); err != nil {
+		return fmt.Errorf("write a label selector, such as team=shop: %w", err)
+	}
+	if f.selector.Empty() {
+		return errors.New("write a label selector, such as team=shop, or use -A for all namespaces")
+	}
+	return nil
+}
+
+// check refuses the combinations in which one flag would silently cancel another.
+func (f *namespaceFlags) check(namespace *pflag.Flag) error {
+	narrowed := len(f.names) > 0 || f.selector != nil
+	switch {
+	case len(f.names) > 0 && f.selector != nil:
+		return errors.New("--namespaces cannot be combined with --namespace-selector: remove one of them")
+	case narrowed && namespace.Changed:
+		return errors.New("-n cannot be combined with --namespaces or --namespace-selector: remove -n")
+	case strings.Contains(namespace.Value.String(), ","):
+		return fmt.Errorf("-n takes one namespace: write --namespaces %s", namespace.Value)
+	default:
+		return nil
+	}
+}
+
+func (f namespaceFlags) given() bool { return f.all || len(f.names) > 0 || f.selector != nil }
+
+// chosen returns the namespaces, which are the user's own one unless a flag is set.
+func (f namespaceFlags) chosen(own string) connection.Namespaces {
+	if f.given() {
+		return connection.Namespaces{Names: f.names, Selector: f.selector}
+	}
+	return connection.Only(own)
+}
+
+// keysFlag adds --key.
+func keysFlag(cmd *cobra.Command, keys *[]string, usage string) {
+	cmd.Flags().Func("key", usage, func(list string) error {
+		names := words.Split(list)
+		if len(names) == 0 {
+			return errors.New("write the name of a key, such as password")
+		}
+		for _, name := range names {
+			if len(validation.IsConfigMapKey(name)) > 0 {
+				return errors.New("write only the name of the key, such as password")
+			}
+		}
+		*keys = slices.Compact(slices.Sorted(slices.Values(append(*keys, names...))))
+		return nil
+	})
+}
+
+// in returns a session for another namespace.
+func (s *session) in(namespace string) *session {
+	cluster := *s.Cluster
+	cluster.Namespace = namespace
+	return &session{&cluster, s.console}
+}

@@ -1,0 +1,111 @@
+package kubectl
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/workload"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/kubectl/connection"
+)
+
+// requester writes manual restarts in the user's name.
+type requester struct {
+	*session
+	options restartOptions
+	user    string
+	// clusterOverride is true if the override extends to the cluster policies that need a permission of their own.
+	clusterOverride bool
+}
+
+// newRequester takes the policies that may block the restarts. unseen is true if the user may not read all of them.
+func newRequester(ctx context.Context, s *session, options restartOptions, policies []policy.Policy, unseen bool) (*requester, error) {
+	user, err := s.User(ctx)
+	if err != nil {
+		return nil, err
+	}
+	clusterOverride, err := s.overridesCluster(ctx, options.override, unseen, policies)
+	return &requester{session: s, options: options, user: user, clusterOverride: clusterOverride}, err
+}
+
+// suffices reports whether a stored request makes a manual restart unnecessary.
+type suffices func(present *v1alpha1.KickRequest, wanted *v1alpha1.ManualRestart) bool
+
+// ask writes a manual restart to the workload's request, and creates the request if there is none. It writes nothing if the request
+// suffices, which may be nil. The write fails if KICK has changed the request meanwhile, and is then decided again.
+func (r *requester) ask(ctx context.Context, target *workload.Workload, scope policy.Scope, enough suffices) (asked, error) {
+	writer := client.Client(r.Client)
+	if r.options.dryRun {
+		writer = client.NewDryRunClient(writer)
+	}
+	var old *v1alpha1.KickRequest
+	result := asked{scope: scope}
+	lost := func(err error) bool {
+		return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.IsNotFound(err)
+	}
+	err := retry.OnError(retry.DefaultBackoff, lost, func() error {
+		old = connection.NewRequest(target)
+		err := r.Client.Get(ctx, client.ObjectKeyFromObject(old), old)
+		if client.IgnoreNotFound(err) != nil {
+			return err
+		}
+		manual := r.manualFor(scope, old)
+		result.request = old.DeepCopy()
+		sameWorkload := old.Spec.TargetRef.UID == target.UID()
+		if result.existed = enough != nil && sameWorkload && enough(old, manual); result.existed {
+			return nil
+		}
+		result.request.Spec.Manual = manual
+		if apierrors.IsNotFound(err) {
+			return writer.Create(ctx, result.request)
+		}
+		return writer.Patch(ctx, result.request, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{}))
+	})
+	if apierrors.IsInternalError(err) && strings.Contains(err.Error(), "failed calling webhook") {
+		err = fmt.Errorf("a webhook does not answer; run `kubectl kick doctor` to check whether KICK is down: %w", err)
+	}
+	if err != nil {
+		return result, err
+	}
+	if stored.WishWaits(old) && !bypassesAsMuch(result.request.Spec.Manual, old.Spec.Manual) {
+		result.dropsOverrideOf = old.Spec.Manual.RequestedBy
+	}
+	return result, nil
+}
+
+func (r *requester) manualFor(scope policy.Scope, present *v1alpha1.KickRequest) *v1alpha1.ManualRestart {
+	manual := &v1alpha1.ManualRestart{
+		RequestedAt: metav1.NewMicroTime(r.Now().UTC().Truncate(time.Microsecond)), RequestedBy: r.user,
+		Reason: r.options.reason, Override: r.options.override, ClusterOverride: r.clusterOverride,
+	}
+	if !r.options.overrideSuspend {
+		return manual
+	}
+	suspended := scope.SuspendedPolicies()
+	if gate := present.Status.Gate; gate != nil && gate.Reason == v1alpha1.ReasonPolicySuspended {
+		suspended = append(suspended, gate.Policies...) // The user may not be allowed to read all policies.
+	}
+	slices.Sort(suspended)
+	manual.OverrideSuspend = slices.Compact(suspended)
+	return manual
+}
+
+// bypassesAsMuch reports whether a manual restart has every override that another one has.
+func bypassesAsMuch(manual, other *v1alpha1.ManualRestart) bool {
+	switch {
+	case other.Override && !manual.Override, other.ClusterOverride && !manual.ClusterOverride:
+		return false
+	default:
+		return !slices.ContainsFunc(other.OverrideSuspend, func(name string) bool { return !slices.Contains(manual.OverrideSuspend, name) })
+	}
+}

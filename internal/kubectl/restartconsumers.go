@@ -1,0 +1,248 @@
+package kubectl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/policy"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+	"github.com/kick-dev/kick/internal/kubectl/scan"
+	"github.com/kick-dev/kick/internal/kubectl/text"
+)
+
+// parallelRequests is how many restarts are requested at the same time. KICK's concurrency limits decide how many run.
+const parallelRequests = 16
+
+// readPatience is how long a restart waits for KICK to read the last write of the source.
+const readPatience = inspect.AssumeReadAfter + 5*time.Second
+
+// consumerRestart restarts the workloads that have an old value of a source.
+type consumerRestart struct {
+	*session
+	options restartOptions
+	query   scan.Query
+	// left says, by namespace and consumer, why the consumer keeps its old value.
+	left map[string]string
+}
+
+// consumer is an owner of Pods in some namespace.
+type consumer struct {
+	scan.Consumer
+	namespace string
+}
+
+func (c consumer) key() string { return c.namespace + ": " + c.Owner }
+
+func restartConsumers(ctx context.Context, s *session, options restartOptions, arguments []string) error {
+	query, err := options.source(arguments)
+	if err != nil {
+		return err
+	}
+	query.In = options.namespaces.chosen(s.Namespace)
+	query.WrittenBy = s.Now()
+	query.Rotation.Keys = options.keys
+	r := &consumerRestart{session: s, options: options, query: query, left: map[string]string{}}
+	return r.run(ctx)
+}
+
+func (r *consumerRestart) run(ctx context.Context) error {
+	report, err := r.scanOnceRead(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.checkQuestion(report); err != nil {
+		return err
+	}
+	var targets []consumer
+	for _, c := range notUpToDate(report) {
+		switch {
+		case c.Target != nil:
+			targets = append(targets, c)
+		case c.Restart.Automatic:
+			r.say("%s: %s", c.namespace, c.Sentence())
+		default:
+			r.left[c.key()] = c.namespace + ": " + c.Sentence()
+		}
+	}
+	restarts, err := r.askAll(ctx, targets)
+	if err != nil {
+		return err
+	}
+	var failures error
+	if r.options.wait && !r.options.dryRun {
+		failures = awaitRestarts(ctx, r.session, restarts, r.options.timeout)
+		if report, err = r.scanAgain(ctx); err != nil {
+			return errors.Join(failures, err)
+		}
+	}
+	return errors.Join(failures, r.conclude(report, len(targets), len(restarts)))
+}
+
+// scanOnceRead scans until KICK has read the write that the user has just made.
+func (r *consumerRestart) scanOnceRead(ctx context.Context) (*scan.Report, error) {
+	unread := func(source scan.Source) bool { return source.Rotation.Unread != "" }
+	for announced := false; ; announced = true {
+		report, err := scan.Run(ctx, r.Cluster, r.query)
+		if err != nil || !slices.ContainsFunc(report.Sources, unread) || r.Now().After(r.query.WrittenBy.Add(readPatience)) {
+			return report, err
+		}
+		if !announced {
+			r.remark("Waiting for KICK to read the last write to %s.", r.query.Source.Entry())
+		}
+		pause(ctx, pollInterval)
+	}
+}
+
+// checkQuestion fails for a misspelt source or key. If only some copies lack the source or the key, the others are still restarted.
+func (r *consumerRestart) checkQuestion(report *scan.Report) error {
+	usable := false
+	var mistakes []error
+	for _, source := range report.Sources {
+		if mistake := keyMistake(&source); mistake != "" {
+			mistakes = append(mistakes, errors.New(mistake))
+		} else if !source.Missing {
+			usable = true
+		}
+	}
+	mistake := errors.Join(append(mistakes, checkExists(r.query, report))...)
+	if mistake != nil && usable {
+		r.left[""] = mistake.Error()
+		return nil
+	}
+	return mistake
+}
+
+func notUpToDate(report *scan.Report) (consumers []consumer) {
+	for _, source := range report.Sources {
+		for _, c := range source.Consumers {
+			if c.State != scan.UpToDate {
+				consumers = append(consumers, consumer{c, source.Namespace})
+			}
+		}
+	}
+	slices.SortFunc(consumers, func(a, b consumer) int { return strings.Compare(a.key(), b.key()) })
+	return consumers
+}
+
+// askAll requests the restarts, and returns those that will run without further help.
+func (r *consumerRestart) askAll(ctx context.Context, targets []consumer) (restarts []asked, err error) {
+	var policies []policy.Policy
+	unseen := false
+	for _, c := range targets {
+		policies = append(policies, c.Target.Scope.Policies...)
+		unseen = unseen || c.Target.PoliciesUnseen
+	}
+	writer, err := newRequester(ctx, r.session, r.options, policies, unseen)
+	if err != nil {
+		return nil, err
+	}
+	results, refusals := make([]asked, len(targets)), make([]error, len(targets))
+	workqueue.ParallelizeUntil(ctx, parallelRequests, len(targets), func(i int) {
+		target := targets[i].Target
+		results[i], refusals[i] = writer.ask(ctx, target.Workload, target.Scope, alreadyRestarting(target))
+	})
+	if ctx.Err() != nil {
+		return nil, errors.New("interrupted while requesting the restarts; run the command again to request the rest")
+	}
+	deadline, hint := r.Now().Add(answerPatience), false
+	for i, c := range targets {
+		a := results[i]
+		if refusals[i] != nil {
+			r.left[c.key()] = fmt.Sprintf("%s: the restart was refused: %v", c.key(), refusals[i])
+			continue
+		}
+		a.name = nameIn(r.query.In, c.Target.Workload.Key)
+		begun := a.existed && !stored.WishWaits(a.request)
+		if begun && !stored.Restarting(&a.request.Status) && !c.Restart.Automatic {
+			r.left[c.key()] = c.namespace + ": " + c.Sentence()
+			continue
+		}
+		answer := a.answer(ctx, r.session, r.options.dryRun, deadline)
+		hint = hint || answer.overridable
+		if answer.needsAction && r.options.override {
+			r.left[c.key()] = c.key() + ": " + answer.text
+			continue
+		}
+		a.report(r.console, answer)
+		restarts = append(restarts, a)
+		if c.Target.Workload.Rollout().Partial {
+			r.left[c.key()] = c.key() + ": its rolling update partition keeps old Pods; to fix: lower the partition"
+		}
+	}
+	if installed, _ := r.Manager(ctx); hint && !installed.WithoutWebhooks() {
+		r.say("%s", overrideHint(installed))
+	}
+	return restarts, nil
+}
+
+// alreadyRestarting makes a second run restart nothing again.
+func alreadyRestarting(target *scan.Target) suffices {
+	return func(present *v1alpha1.KickRequest, wanted *v1alpha1.ManualRestart) bool {
+		if target.Restarted(&present.Status) {
+			return true
+		}
+		return stored.WishWaits(present) && bypassesAsMuch(present.Spec.Manual, wanted)
+	}
+}
+
+// scanAgain replaces the forecast by what is left after the restarts.
+func (r *consumerRestart) scanAgain(ctx context.Context) (*scan.Report, error) {
+	report, err := acrossOutages(ctx, r.console, func(ctx context.Context) (*scan.Report, error) { return scan.Run(ctx, r.Cluster, r.query) })
+	if err != nil {
+		return nil, err
+	}
+	earlier := r.left
+	r.left = map[string]string{}
+	if mistake, found := earlier[""]; found {
+		r.left[""] = mistake
+	}
+	for _, c := range notUpToDate(report) {
+		r.left[c.key()] = cmp.Or(earlier[c.key()], c.namespace+": "+c.Sentence())
+	}
+	return report, nil
+}
+
+// conclude ends with what the command could not do.
+func (r *consumerRestart) conclude(report *scan.Report, targets, restarts int) error {
+	name := r.query.Source.Entry()
+	var left []string
+	for _, key := range slices.Sorted(maps.Keys(r.left)) {
+		left = append(left, r.left[key])
+	}
+	left = slices.Concat(left, report.Unseen, report.Warnings)
+	workloads := words.Count(restarts, "workload", "workloads")
+	switch {
+	case targets == 0 && len(left) == 0:
+		r.say("%s: nothing to restart: no workload in %s has an old value", name, report.In.Any())
+		for _, source := range report.Sources[:min(len(report.Sources), mostFailures)] {
+			r.say("%s in namespace %s: %s", name, source.Namespace, source.Age(report.Now))
+		}
+		r.say("If the new value is not in the %s yet, run this command again once it is.", r.query.Source.Kind)
+	case restarts == 0:
+	case r.options.dryRun:
+		r.say("%s: %s would restart (dry run)", name, workloads)
+	case r.options.wait && len(left) == 0:
+		r.say("%s: %s restarted", name, workloads)
+	case !r.options.wait:
+		r.say("%s: %s will restart; to follow, run: kubectl kick wait %[1]s %[3]s --strict", name, workloads, report.In.Flags())
+	}
+	if len(left) == 0 {
+		return nil
+	}
+	lines := []string{"these consumers of " + name + " may keep the old value:"}
+	for _, line := range left {
+		lines = append(lines, "  "+text.Flat(line))
+	}
+	return errors.New(strings.Join(lines, "\n"))
+}

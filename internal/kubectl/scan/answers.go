@@ -1,0 +1,93 @@
+package scan
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/kick-dev/kick/internal/cluster/facts"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/kubectl/inspect"
+)
+
+// readLastWrite reads the source of the query after the Pods, so that no Pod can have a write that the scan has not seen. It asks KICK
+// for what the user may not read.
+func (i *inventory) readLastWrite(ctx context.Context) error {
+	kind := i.query.Source.Kind
+	if i.sources[kind] == nil {
+		i.standInForSources(i.askKick(ctx))
+		return nil
+	}
+	if i.ledger == nil {
+		i.askKick(ctx)
+	}
+	return i.readSources(ctx, kind)
+}
+
+// askKick asks about the source of the query, through one managed consumer in each namespace. It reports whether KICK follows the
+// source in every namespace in which Pods use it. An error of the webhook does not say otherwise, because KICK may be restarting.
+func (i *inventory) askKick(ctx context.Context) (complete bool) {
+	i.answers = map[source.Key]facts.Reading{}
+	refused := false
+	for _, o := range i.owners {
+		key := source.Key{Namespace: o.namespace, Source: i.query.Source}
+		if _, asked := i.answers[key]; asked || o.workload == nil || !o.refersTo(key.Source) {
+			continue
+		}
+		followed := i.follows(o, key.Source)
+		if !followed && len(i.policiesUnseen) == 0 {
+			continue
+		}
+		switch reading, err := inspect.AskAbout(ctx, i.Client, o.workload, key.Source); {
+		case reading != nil:
+			i.answers[key] = *reading
+		case err != nil && followed:
+			i.answers[key] = facts.Reading{}
+			refused = refused || !errors.Is(err, inspect.ErrNoAnswer)
+		}
+	}
+	unanswered := func(o *owner) bool {
+		_, asked := i.answers[source.Key{Namespace: o.namespace, Source: i.query.Source}]
+		consumes := o.refersTo(i.query.Source) || usesSource(o.uses(), i.query.Source)
+		return consumes && !asked
+	}
+	return len(i.answers) > 0 && !refused && !slices.ContainsFunc(i.withPods(), unanswered)
+}
+
+// follows reports whether the policies of an owner follow a source. Without the labels of the source, its kind has to do.
+func (i *inventory) follows(o *owner, name deps.Source) bool {
+	if i.sources[name.Kind] == nil {
+		return o.scope.Wants(name.Kind) && !o.scope.CannotRead(name.Kind)
+	}
+	return usesSource(i.counted(o), name)
+}
+
+func usesSource(references []deps.Reference, name deps.Source) bool {
+	return slices.ContainsFunc(references, func(reference deps.Reference) bool { return reference.Source == name })
+}
+
+// standInForSources makes the metadata of the sources from KICK's answers, if those are complete.
+func (i *inventory) standInForSources(complete bool) {
+	if !complete {
+		return
+	}
+	found := metadataByName{}
+	for key, answer := range i.answers {
+		if answer.Missing {
+			continue
+		}
+		metadata := source.Metadata(key.Kind)
+		metadata.ResourceVersion = answer.Written
+		metadata.ManagedFields = []metav1.ManagedFieldsEntry{{Time: new(metav1.NewTime(answer.WrittenAt))}}
+		if answer.Record != nil {
+			metadata.CreationTimestamp = answer.Record.CreatedAt
+		}
+		found[types.NamespacedName{Namespace: key.Namespace, Name: key.Name}] = metadata
+	}
+	i.sources[i.query.Source.Kind] = found
+	i.onlyAnswers = true
+}

@@ -1,0 +1,104 @@
+package scan
+
+import (
+	"slices"
+
+	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/cluster/source"
+	"github.com/kick-dev/kick/internal/core/assess"
+	"github.com/kick-dev/kick/internal/core/deps"
+	"github.com/kick-dev/kick/internal/core/observation"
+	"github.com/kick-dev/kick/internal/core/stored"
+	"github.com/kick-dev/kick/internal/core/words"
+)
+
+// Rotation says whether the old values are gone from one copy of the source that the query names.
+type Rotation struct {
+	observation.RotationResult
+	// Compared is true if the result rests on KICK's record of the contents. Otherwise it rests on the timestamps of writes.
+	Compared bool
+	// Unread says why there is no result yet, and is empty if there is one.
+	Unread string
+	// Version is the resourceVersion of the source.
+	Version string
+	// Unfinished describes the restarts for the source that are running or have failed, although no Pod has an old value any more.
+	Unfinished []string
+}
+
+func (h *history) checkRotation(rotation observation.Rotation) {
+	if h.metadata == nil {
+		return
+	}
+	r := &h.Rotation
+	r.Version = h.metadata.ResourceVersion
+	labelledSince := h.record != nil && h.outdated && !h.written.After(h.record.LastWrite)
+	switch {
+	case h.unread:
+		r.Unread = h.doubt
+		r.Compared = true
+	case h.recorded():
+		r.RotationResult = h.record.CheckRotation(rotation)
+		r.Compared = r.State != observation.FirstReadTooLate
+	case labelledSince:
+		r.RotationResult = h.record.CheckRotation(rotation)
+	default:
+		r.RotationResult = h.checkWrites(rotation)
+	}
+}
+
+// checkWrites takes a write for a change, because nothing can compare the contents.
+func (h *history) checkWrites(rotation observation.Rotation) (result observation.RotationResult) {
+	unowned := func(key string) bool { return source.Dated(h.metadata) && len(ownersOf(h.metadata, key)) == 0 }
+	if n := slices.IndexFunc(rotation.Keys, unowned); n >= 0 {
+		return observation.RotationResult{State: observation.NoSuchKey, Keys: rotation.Keys[n : n+1]}
+	}
+	for _, key := range rotation.Keys {
+		if written, _ := h.lastWrite(deps.Reference{Keys: []string{key}}); written.Before(rotation.Since) {
+			result.Keys = append(result.Keys, key)
+		}
+	}
+	if len(result.Keys) > 0 || h.Time().Before(rotation.Since) {
+		result.State = observation.NotReplaced
+	}
+	return result
+}
+
+// noteUnfinished notes a restart for the source whose rollout is not complete. If its new Pods fail, the old value is the way back.
+func (h *history) noteUnfinished(o *owner, review *assess.Review) {
+	if o.request == nil || review.Rollout.Complete || !o.scope.Managed() {
+		return
+	}
+	status, name := &o.request.Status, deps.Source{Kind: h.Kind, Name: h.Name}
+	_, covers := stored.Coverage(status.CurrentRollout).Changes[name]
+	unfinished := status.Phase == v1alpha1.PhaseExecuting || status.Phase == v1alpha1.PhaseFailed
+	if !covers || !unfinished {
+		return
+	}
+	var crashing []string
+	for _, pod := range o.pods {
+		if pod.Crashing {
+			crashing = append(crashing, pod.Name)
+		}
+	}
+	h.Rotation.Unfinished = append(h.Rotation.Unfinished,
+		o.String()+" has the new value, but its restart is not complete ("+status.Ready().Reason+")"+Crashes(crashing))
+}
+
+// Crashes continues a sentence with the Pods that crash. It is empty if there are none.
+func Crashes(pods []string) string {
+	switch len(pods) {
+	case 0:
+		return ""
+	case 1:
+		return "; Pod " + pods[0] + " is crashing"
+	default:
+		return "; the Pods " + words.Some(pods) + " are crashing"
+	}
+}
+
+// onlyKeys narrows a reference to some keys. It reports false if the reference reads none of them.
+func onlyKeys(reference deps.Reference, keys []string) (deps.Reference, bool) {
+	reference.Keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !reference.Reads(key) })
+	reference.Whole = false
+	return reference, len(reference.Keys) > 0
+}
