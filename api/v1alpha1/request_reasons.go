@@ -11,7 +11,8 @@ const (
 	// ReasonPolicySuspended (WaitingForGate): every policy that selects the workload is suspended, or a ClusterKickPolicy that applies to
 	// the workload is suspended.
 	// Ends: When you resume the policy.
-	// Do: Set `spec.suspend: false` in the policy that the message names.
+	// Do: Set `spec.suspend: false` in the policy that the message names. [In an emergency](leak.md), add `--override-suspend` to a manual
+	// restart.
 	ReasonPolicySuspended = "PolicySuspended"
 	// ReasonDryRun (WaitingForGate): the workload needs a restart, but every policy that selects it is in dry-run mode.
 	// Ends: When you turn dry-run mode off.

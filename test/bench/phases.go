@@ -33,6 +33,8 @@ var phases = []phase{
 	{name: "one-policy", optional: true, run: onePolicy},
 	// This phase changes the settings for good.
 	{name: "defaults", run: defaults},
+	// This phase adds workloads for good.
+	{name: "leak", optional: true, run: leak},
 	// These phases stop KICK for good.
 	{name: "reference", run: comparison},
 	{name: "peer", optional: true, run: peers},

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
+
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -87,7 +89,7 @@ type wish struct {
 
 // wishIn returns the last wish if a request holds it, or nil.
 func (w *workload) wishIn(r *v1alpha1.KickRequest) *wish {
-	if w.wish == nil || r == nil || r.UID != w.wish.request || r.Spec.TargetRef.UID != w.uid || r.Spec.Manual == nil || *r.Spec.Manual != w.wish.ManualRestart {
+	if w.wish == nil || r == nil || r.UID != w.wish.request || r.Spec.TargetRef.UID != w.uid || r.Spec.Manual == nil || !equality.Semantic.DeepEqual(*r.Spec.Manual, w.wish.ManualRestart) {
 		return nil
 	}
 	return w.wish

@@ -10,12 +10,13 @@ import (
 // permittedSince returns since when nothing about a workload itself has held its restart back. It returns false if something still does.
 func (j *judge) permittedSince(w *workload, v view, owed debt, calm time.Time) (time.Time, bool) {
 	c, since := j.c, calm
-	binding := v.rules
+	resumed, binding := v.rules, v.rules
 	if owed.wish != nil {
-		binding = binding.despite(&owed.wish.ManualRestart)
+		resumed = v.rules.resumedFor(&owed.wish.ManualRestart)
+		binding = resumed.despite(&owed.wish.ManualRestart)
 	}
 	switch {
-	case !v.rules.act(), c.denies, w.spec.paused, c.missesSource(w), w.againstEviction(v.rules) != "":
+	case !resumed.act(), c.denies, w.spec.paused, c.missesSource(w), w.againstEviction(v.rules) != "":
 		return since, false
 	case c.chart.owns(w) && (c.chart.busy || w.lacksRejectedChange()):
 		return since, false // I10 says when the wait for Helm has to end.

@@ -71,7 +71,7 @@ func (j *judge) stamps(m *manager, w *workload, value string) {
 // permitted is I5: every link of the gate allows the stamp, as far as the manager knows.
 func (j *judge) permitted(d *decision) {
 	switch {
-	case !d.rules.act():
+	case !d.rules.resumedFor(d.openManual()).act():
 		d.object("I5: %s is stamped, and no policy that acts selects it", d.w.key)
 	case !d.rules.open(d.Now) && !(d.asked() && d.Facts.Manual.Override):
 		d.object("I5: %s is stamped outside its windows", d.w.key)

@@ -22,21 +22,27 @@ func TestRandomHistoriesUnderClusterPolicies(t *testing.T) {
 		restart := func(t *rapid.T) func() { return m.rolloutRestart(t, met) }
 		actions := []action{
 			m.impose, m.impose, m.guardedPolicy, m.guardedPolicy, m.guardedPolicy, m.removePolicy, m.relabelWorkload, m.forgetRequest,
-			restart, restart, restart, m.ask, m.ask, m.askAsAdministrator, m.withdraw, m.edit, m.edit, m.edit, m.wait, m.wait, m.kill,
+			restart, restart, restart, m.ask, m.ask, m.askAsAdministrator, m.askDespiteSuspension, m.withdraw,
+			m.edit, m.edit, m.edit, m.wait, m.wait, m.kill,
 		}
 		for range 40 {
 			oneOf(t, "action", actions...)(t)()
 			m.c.pass(millis(t, "pause", 0, 90, 1300, 7000, 45000))
 			m.judge.report()
 			for _, object := range m.c.objects.all("KickRequest") {
-				if r := object.(*v1alpha1.KickRequest); r.Spec.Manual != nil && r.Spec.Manual.Override && r.Status.Gate != nil {
+				r := object.(*v1alpha1.KickRequest)
+				if history := r.Status.History; len(history) > 0 && history[0].Manual != nil && history[0].Waited != nil {
+					wasSuspended := slices.Contains(history[0].Waited.Reasons, v1alpha1.ReasonPolicySuspended)
+					met["overridden suspension"] = met["overridden suspension"] || wasSuspended && len(history[0].Manual.OverrideSuspend) > 0
+				}
+				if r.Spec.Manual != nil && r.Spec.Manual.Override && r.Status.Gate != nil {
 					met["held override"] = met["held override"] || r.Status.Gate.Reason == v1alpha1.ReasonOutsideSchedule
 				}
 			}
 		}
 		m.settle()
 	})
-	for _, event := range []string{"held override", "redirect", "refusal in a freeze"} {
+	for _, event := range []string{"held override", "overridden suspension", "redirect", "refusal in a freeze"} {
 		if !met[event] {
 			t.Errorf("no history had a %s", event)
 		}
@@ -102,6 +108,56 @@ func (m *machine) askAsAdministrator(t *rapid.T) func() {
 	}
 }
 
+// askDespiteSuspension asks for a restart that overrides the suspension of some policies, whether they are suspended or not.
+func (m *machine) askDespiteSuspension(t *rapid.T) func() {
+	w := m.workload(t)
+	all := []string{"ClusterKickPolicy/ice", "ClusterKickPolicy/rule", "KickPolicy/first", "KickPolicy/second"}
+	manual := v1alpha1.ManualRestart{RequestedBy: "root", Override: true, ClusterOverride: rapid.Bool().Draw(t, "cluster override")}
+	for _, name := range all {
+		if !oneIn(t, "left out", 4) {
+			manual.OverrideSuspend = append(manual.OverrideSuspend, name)
+		}
+	}
+	return func() {
+		manual.RequestedAt = metav1.NewMicroTime(m.c.now)
+		w.ask(manual)
+	}
+}
+
+// resumedFor returns the rules as if the policies that a manual restart lists were not suspended. The manual restart may be nil. As in
+// rulesFor, a dry run or a suspended KickPolicy then yields to a policy that acts.
+func (r rules) resumedFor(asked *v1alpha1.ManualRestart) rules {
+	if asked == nil || len(asked.OverrideSuspend) == 0 {
+		return r
+	}
+	var resumed rules
+	for _, p := range r {
+		kind := v1alpha1.KindPolicy
+		if p.Namespace == "" {
+			kind = v1alpha1.KindClusterPolicy
+		}
+		p = p.DeepCopy()
+		p.Spec.Suspend = p.Spec.Suspend && !slices.Contains(asked.OverrideSuspend, kind+"/"+p.Name)
+		resumed = append(resumed, p)
+	}
+	acts := func(p *v1alpha1.KickPolicy) bool { return !restrainsOnly(p) && rules{p}.act() }
+	if !slices.ContainsFunc(resumed, acts) {
+		return resumed
+	}
+	return slices.DeleteFunc(resumed, func(p *v1alpha1.KickPolicy) bool {
+		suspendsAll := p.Spec.Suspend && p.Namespace == ""
+		return !rules{p}.act() && !suspendsAll
+	})
+}
+
+// openManual returns the manual restart that a decision serves, nil for none.
+func (d *decision) openManual() *v1alpha1.ManualRestart {
+	if d.asked() {
+		return d.Facts.Manual
+	}
+	return nil
+}
+
 // The judge reads a cluster policy as a KickPolicy, whose labels hold what only cluster policies can say.
 const markRestrains, markFirm = "restrains only", "needs the override of the cluster"
 
@@ -144,7 +200,8 @@ func frozenBy(p *v1alpha1.KickPolicy, at time.Time) bool {
 // obeysCluster checks a stamp against each cluster policy alone. It does not look at the policies of the namespace.
 func (j *judge) obeysCluster(d *decision) {
 	for _, p := range clusterRules(d.objects, d.Workload.Labels()) {
-		alone := rules{p}
+		alone := rules{p}.resumedFor(d.openManual())
+		p = alone[0]
 		if d.asked() && !p.Spec.Suspend {
 			alone = alone.despite(d.Facts.Manual)
 		}
