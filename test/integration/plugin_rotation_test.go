@@ -75,7 +75,9 @@ func withCopy(ctx context.Context, edit func(*v1alpha1.KickPolicySpec)) (*corev1
 	return source, web
 }
 
-func duringFreeze(spec *v1alpha1.KickPolicySpec) { spec.Schedule = closedNow() }
+func duringFreeze(spec *v1alpha1.KickPolicySpec) {
+	spec.Schedule = windows(v1alpha1.Window{Kind: v1alpha1.WindowDeny, From: "2020-01-01", Until: time.Now().AddDate(0, 0, 8).Format(time.DateOnly)})
+}
 
 var _ = Describe("A rotation that goes wrong", func() {
 	const doNotRevoke = "do not revoke"
@@ -213,7 +215,9 @@ var _ = Describe("A rotation that goes wrong", func() {
 	It("does not end a strict wait while the only Pod has the new value and is not ready", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		source, store := secret(namespace, "db", "old"), statefulSet(namespace, "store", envFromSecret("db"), unready)
-		governed(ctx, asIs, source, store)
+		governed(ctx, func(p *v1alpha1.KickPolicySpec) { // The new Pod is then younger than the change by its timestamp.
+			p.Restart.QuietPeriod, p.Restart.MaxQuiet = lasts(2*time.Second), lasts(time.Minute)
+		}, source, store)
 		since := rotationBegins()
 		rewrite(ctx, source, "typo")
 		wait := startKick(ctx, "wait", "secret/db", "-n", namespace, "--strict", since)

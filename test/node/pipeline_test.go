@@ -154,7 +154,7 @@ var _ = Describe("The pipeline of the manual", func() {
 		}
 		rotation := c.start(pipeline(), "new")
 		for i, s := range c.scenes {
-			s.awaitRequest(c.webs[i], haveReason(v1alpha1.ReasonOutsideSchedule))
+			s.awaitRequest(c.webs[i], haveReason(v1alpha1.ReasonNeverOpens))
 		}
 		c.prints("--key password --override")
 		Expect(c.inUse()).To(ConsistOf("old", "old"))

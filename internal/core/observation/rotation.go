@@ -98,12 +98,14 @@ func (r Record) checkAllKeys(rotation Rotation) (result RotationResult) {
 		}
 	}
 	content := KeyRecord{Digest: r.Fingerprint, ChangedAt: r.ChangedAt, Earlier: r.Earlier}
+	// If only the content as a whole has returned, a key was added and removed again. Before a wait without a time, that is a cleanup.
+	duringRotation := !rotation.Since.IsZero() || !r.ChangedAt.Before(rotation.AskedAt)
 	switch {
 	case result.State == RolledBack:
 		return result
 	case r.Keys == nil:
 		return RotationResult{State: r.stateWithoutKeys(content, rotation.Since), At: r.ChangedAt}
-	case content.hasOldValue(rotation.Since): // A key for the new value was added and removed again.
+	case duringRotation && content.hasOldValue(rotation.Since):
 		return RotationResult{State: RolledBack, At: r.ChangedAt}
 	case len(result.Keys) == 0 && !rotation.Since.IsZero(): // Only the type of the source has changed, or its immutability.
 		return RotationResult{State: NotReplaced, At: r.ChangedAt}

@@ -65,6 +65,7 @@ func TestWhetherTheOldValuesAreGone(t *testing.T) {
 		"another key has returned":                {"Ax By Bx", 5, password, Replaced, password},
 		"a misspelt key":                          {"Ax Bx", 5, []string{"pasword"}, NoSuchKey, []string{"pasword"}},
 		"no time, and a rotation":                 {"Ax Bx", flagless, nil, Replaced, both},
+		"no time, and a key that came and went":   {"A- Ay A-", flagless, nil, Replaced, both},
 		"no time, and a rollback":                 {"Ax Bx Ax", flagless, nil, RolledBack, password},
 		"no time, and a rollback of one key":      {"Ax By Ay", flagless, nil, RolledBack, password},
 		"no time, and a rotation after that":      {"Ax Bx Ax Cx", flagless, nil, Replaced, both},

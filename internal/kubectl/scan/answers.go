@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -18,14 +19,23 @@ import (
 // for what the user may not read.
 func (i *inventory) readLastWrite(ctx context.Context) error {
 	kind := i.query.Source.Kind
-	if i.sources[kind] == nil {
-		i.standInForSources(i.askKick(ctx))
-		return nil
+	err := i.readSources(ctx, kind)
+	forbidden := apierrors.IsForbidden(err)
+	if err != nil && !forbidden {
+		return err
 	}
-	if i.ledger == nil {
+	i.addListedSources()
+	switch {
+	case !forbidden && i.ledger == nil:
 		i.askKick(ctx)
+	case !forbidden:
+	case i.askKick(ctx):
+		i.standInForSources()
+		i.addListedSources()
+	default:
+		i.unseen = append(i.unseen, sourcesUnseen(kind))
 	}
-	return i.readSources(ctx, kind)
+	return nil
 }
 
 // askKick asks about the source of the query, through one managed consumer in each namespace. It reports whether KICK follows the
@@ -35,7 +45,7 @@ func (i *inventory) askKick(ctx context.Context) (complete bool) {
 	refused := false
 	for _, o := range i.owners {
 		key := source.Key{Namespace: o.namespace, Source: i.query.Source}
-		if _, asked := i.answers[key]; asked || o.workload == nil || !o.refersTo(key.Source) {
+		if _, asked := i.answers[key]; asked || o.workload == nil || !i.mayUse(o, key.Source) {
 			continue
 		}
 		followed := i.follows(o, key.Source)
@@ -52,10 +62,16 @@ func (i *inventory) askKick(ctx context.Context) (complete bool) {
 	}
 	unanswered := func(o *owner) bool {
 		_, asked := i.answers[source.Key{Namespace: o.namespace, Source: i.query.Source}]
-		consumes := o.refersTo(i.query.Source) || usesSource(o.uses(), i.query.Source)
+		consumes := i.mayUse(o, i.query.Source) || usesSource(o.uses(), i.query.Source)
 		return consumes && !asked
 	}
 	return len(i.answers) > 0 && !refused && !slices.ContainsFunc(i.withPods(), unanswered)
+}
+
+// mayUse reports whether an owner refers to a source. Without the list of sources, a matching pattern in its annotations has to do.
+func (i *inventory) mayUse(o *owner, name deps.Source) bool {
+	unlisted := i.sources[name.Kind] == nil
+	return o.refersTo(name) || (unlisted && o.scope.Lists(name))
 }
 
 // follows reports whether the policies of an owner follow a source. Without the labels of the source, its kind has to do.
@@ -70,11 +86,8 @@ func usesSource(references []deps.Reference, name deps.Source) bool {
 	return slices.ContainsFunc(references, func(reference deps.Reference) bool { return reference.Source == name })
 }
 
-// standInForSources makes the metadata of the sources from KICK's answers, if those are complete.
-func (i *inventory) standInForSources(complete bool) {
-	if !complete {
-		return
-	}
+// standInForSources makes the metadata of the sources from KICK's answers.
+func (i *inventory) standInForSources() {
 	found := metadataByName{}
 	for key, answer := range i.answers {
 		if answer.Missing {

@@ -111,7 +111,6 @@ func (i *inventory) read(ctx context.Context) error {
 	if i.ledgerUnseen {
 		i.notes = append(i.notes, "For exact change times, you need permission to list kickledgers in namespace "+i.KickNamespace)
 	}
-	var sourcesUnseen []string
 	parts := []part{
 		{i.readWorkloads, "Workloads: you do not have permission to list Deployments, StatefulSets and DaemonSets", &i.unseen},
 		{i.readReplicaSets, "The owners of Pods: you do not have permission to list ReplicaSets", &i.unseen},
@@ -123,10 +122,9 @@ func (i *inventory) read(ctx context.Context) error {
 		parts = append(parts, part{i.readCronJobs, "CronJobs: you do not have permission to list them", &i.unseen})
 	}
 	for _, kind := range source.Kinds() {
-		if i.query.Source.Kind == "" || i.query.Source.Kind == kind {
-			read := func(ctx context.Context) error { return i.readSources(ctx, kind) }
-			parts = append(parts, part{read,
-				string(kind) + "s: you do not have permission to list them, which the check needs to read their metadata", &sourcesUnseen})
+		wanted := i.query.Source.Kind == "" || i.query.Source.Kind == kind
+		if wanted && i.query.WrittenBy.IsZero() {
+			parts = append(parts, part{func(ctx context.Context) error { return i.readSources(ctx, kind) }, sourcesUnseen(kind), &i.unseen})
 		}
 	}
 	if err := readTogether(ctx, parts); err != nil {
@@ -140,13 +138,14 @@ func (i *inventory) read(ctx context.Context) error {
 			return err
 		}
 	}
-	if !i.onlyAnswers {
-		i.unseen = append(i.unseen, sourcesUnseen...)
-	}
 	if i.pods == 0 {
 		return i.CheckNamespace(ctx, i.namespace)
 	}
 	return nil
+}
+
+func sourcesUnseen(kind v1alpha1.SourceKind) string {
+	return string(kind) + "s: you do not have permission to list them, which the check needs to read their metadata"
 }
 
 func readTogether(ctx context.Context, parts []part) error {

@@ -133,20 +133,28 @@ func (i *inventory) addWorkloads() {
 	}
 	for _, w := range i.workloads {
 		scope := policy.ScopeOf(policiesIn(w.Key.Namespace), w.Described())
-		listed, patterns := scope.Listed()
+		i.owners[w.UID()] = &owner{
+			OwnerReference: w.OwnerReference(), namespace: w.Key.Namespace, fixed: map[string][]deps.Reference{},
+			workload: w, scope: scope, request: i.requests[w.UID()], runsAs: runsAs[w.Key],
+			typos: deps.Typos(w.Described().Annotations, w.TemplateAnnotations()),
+		}
+	}
+	i.addListedSources()
+}
+
+// addListedSources sets the references of the workloads. The patterns in the annotations of other tools match the sources read so far.
+func (i *inventory) addListedSources() {
+	for _, w := range i.workloads {
+		o := i.owners[w.UID()]
+		listed, patterns := o.scope.Listed()
 		for _, kind := range patterns {
 			for key := range i.sources[kind] {
-				if name := (deps.Source{Kind: kind, Name: key.Name}); key.Namespace == w.Key.Namespace && scope.Lists(name) {
+				if name := (deps.Source{Kind: kind, Name: key.Name}); key.Namespace == w.Key.Namespace && o.scope.Lists(name) {
 					listed = append(listed, name)
 				}
 			}
 		}
-		i.owners[w.UID()] = &owner{
-			OwnerReference: w.OwnerReference(), namespace: w.Key.Namespace, fixed: map[string][]deps.Reference{},
-			workload: w, scope: scope, request: i.requests[w.UID()], runsAs: runsAs[w.Key],
-			references: deps.With(w.References(), deps.Foreign, slices.DeleteFunc(listed, w.ReadsCopyOf)...),
-			typos:      deps.Typos(w.Described().Annotations, w.TemplateAnnotations()),
-		}
+		o.references = deps.With(w.References(), deps.Foreign, slices.DeleteFunc(listed, w.ReadsCopyOf)...)
 	}
 }
 
