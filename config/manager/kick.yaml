@@ -374,7 +374,7 @@ rules:
   resources: [pods]
   verbs: [list]
 - apiGroups: [batch]
-  resources: [jobs]
+  resources: [cronjobs, jobs]
   verbs: [list]
 - apiGroups: [""]
   resources: [namespaces]

@@ -21,7 +21,8 @@ type restartOptions struct {
 	timeout                   time.Duration
 }
 
-const restartHelp = `Requests manual restarts in your name, and shows when each restart will run. A kind without names selects all its workloads.
+const restartHelp = `Requests manual restarts in your name, and shows when each restart will run. A kind without names selects
+all its workloads.
 
 A restart waits for maintenance windows and GitOps checks unless you set --override, which needs KICK's override role. It waits
 for a suspended policy unless you also set --override-suspend, which needs the permission to edit that policy. A policy in
@@ -119,7 +120,7 @@ func (o restartOptions) workloads(namespace string, arguments []string) (selecti
 	case in.All() && len(chosen.named) == 0 && chosen.labels.Empty():
 		return chosen, errors.New("-A would select workloads in the whole cluster: add -l SELECTOR, or choose namespaces with --namespaces")
 	default:
-		return chosen, chosen.within(in)
+		return chosen.within(in)
 	}
 }
 

@@ -10,9 +10,11 @@ import (
 	"strings"
 	"time"
 
+	watchtools "k8s.io/client-go/tools/watch"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
+	"github.com/kick-dev/kick/internal/core/instant"
 	"github.com/kick-dev/kick/internal/core/policy"
 	"github.com/kick-dev/kick/internal/core/stored"
 	"github.com/kick-dev/kick/internal/core/words"
@@ -32,8 +34,10 @@ type consumerRestart struct {
 	*session
 	options restartOptions
 	query   scan.Query
-	// left says, by namespace and consumer, why the consumer keeps its old value.
+	// left says, by namespace and consumer, why the command could not restart the consumer.
 	left map[string]string
+	// mistake names the copies that lack the source or a key, nil for none.
+	mistake error
 }
 
 // consumer is an owner of Pods in some namespace.
@@ -43,6 +47,9 @@ type consumer struct {
 }
 
 func (c consumer) key() string { return c.namespace + ": " + c.Owner }
+
+// terminates reports whether the only stale Pods are shutting down within their grace period.
+func (c consumer) terminates() bool { return c.Target == nil && c.Restart.Automatic }
 
 func restartConsumers(ctx context.Context, s *session, options restartOptions, arguments []string) error {
 	query, err := options.source(arguments)
@@ -75,18 +82,28 @@ func (r *consumerRestart) run(ctx context.Context) error {
 			r.left[c.key()] = c.namespace + ": " + c.Sentence()
 		}
 	}
+	if len(targets) > 0 && !r.options.dryRun {
+		r.awaitNextSecond(ctx, report)
+	}
 	restarts, err := r.askAll(ctx, targets)
 	if err != nil {
 		return err
 	}
 	var failures error
 	if r.options.wait && !r.options.dryRun {
-		failures = awaitRestarts(ctx, r.session, restarts, r.options.timeout)
-		if report, err = r.scanAgain(ctx); err != nil {
+		limited, cancel := watchtools.ContextWithOptionalTimeout(ctx, max(r.options.timeout, 0))
+		defer cancel()
+		failures = awaitRestarts(limited, r.session, restarts, 0)
+		report, err = r.scanAgain(ctx)
+		for err == nil && slices.ContainsFunc(notUpToDate(report), consumer.terminates) && pause(limited, pollInterval) {
+			report, err = r.scanAgain(ctx)
+		}
+		if err != nil {
 			return errors.Join(failures, err)
 		}
+		r.noteWhatIsLeft(report)
 	}
-	return errors.Join(failures, r.conclude(report, len(targets), len(restarts)))
+	return errors.Join(failures, r.mistake, r.conclude(report, len(targets), len(restarts)))
 }
 
 // scanOnceRead scans until KICK has read the write that the user has just made.
@@ -104,6 +121,15 @@ func (r *consumerRestart) scanOnceRead(ctx context.Context) (*scan.Report, error
 	}
 }
 
+// awaitNextSecond lets the second of the last write pass. The timestamp of a Pod from that second would not show that it has the new value.
+func (r *consumerRestart) awaitNextSecond(ctx context.Context, report *scan.Report) {
+	var last time.Time
+	for _, source := range report.Sources {
+		last = instant.Latest(last, source.Time())
+	}
+	pause(ctx, min(time.Second, last.Truncate(time.Second).Add(time.Second).Sub(r.Now())))
+}
+
 // checkQuestion fails for a misspelt source or key. If only some copies lack the source or the key, the others are still restarted.
 func (r *consumerRestart) checkQuestion(report *scan.Report) error {
 	usable := false
@@ -117,7 +143,7 @@ func (r *consumerRestart) checkQuestion(report *scan.Report) error {
 	}
 	mistake := errors.Join(append(mistakes, checkExists(r.query, report))...)
 	if mistake != nil && usable {
-		r.left[""] = mistake.Error()
+		r.mistake = mistake
 		return nil
 	}
 	return mistake
@@ -170,6 +196,11 @@ func (r *consumerRestart) askAll(ctx context.Context, targets []consumer) (resta
 		}
 		answer := a.answer(ctx, r.session, r.options.dryRun, deadline)
 		hint = hint || answer.overridable
+		if c.Target.Workload.Rollout().Paused {
+			r.left[c.key()] = c.key() + ": the restart waits, because the Deployment is paused; to fix: kubectl rollout resume " +
+				c.Owner + " -n " + c.namespace
+			continue
+		}
 		if answer.needsAction && r.options.override {
 			r.left[c.key()] = c.key() + ": " + answer.text
 			continue
@@ -196,21 +227,17 @@ func alreadyRestarting(target *scan.Target) suffices {
 	}
 }
 
-// scanAgain replaces the forecast by what is left after the restarts.
 func (r *consumerRestart) scanAgain(ctx context.Context) (*scan.Report, error) {
-	report, err := acrossOutages(ctx, r.console, func(ctx context.Context) (*scan.Report, error) { return scan.Run(ctx, r.Cluster, r.query) })
-	if err != nil {
-		return nil, err
-	}
-	earlier := r.left
+	return acrossOutages(ctx, r.console, func(ctx context.Context) (*scan.Report, error) { return scan.Run(ctx, r.Cluster, r.query) })
+}
+
+// noteWhatIsLeft replaces the forecast by the consumers that still have an old value after the restarts.
+func (r *consumerRestart) noteWhatIsLeft(report *scan.Report) {
+	forecast := r.left
 	r.left = map[string]string{}
-	if mistake, found := earlier[""]; found {
-		r.left[""] = mistake
-	}
 	for _, c := range notUpToDate(report) {
-		r.left[c.key()] = cmp.Or(earlier[c.key()], c.namespace+": "+c.Sentence())
+		r.left[c.key()] = cmp.Or(forecast[c.key()], c.namespace+": "+c.Sentence())
 	}
-	return report, nil
 }
 
 // conclude ends with what the command could not do.

@@ -34,7 +34,7 @@ func awaitRestarts(ctx context.Context, s *session, restarts []asked, timeout ti
 		}
 		byNamespace[namespace] = append(byNamespace[namespace], a)
 	}
-	shared := &session{s.Cluster, s.console.synchronized()}
+	shared := &session{s.Cluster, s.synchronized()}
 	failures := make([]error, len(namespaces))
 	var watches sync.WaitGroup
 	for i, namespace := range namespaces {

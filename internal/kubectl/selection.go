@@ -27,9 +27,9 @@ type selection struct {
 }
 
 // within extends the selection to some namespaces. A name stands for a workload in each namespace of a list.
-func (c *selection) within(namespaces connection.Namespaces) error {
+func (c *selection) within(namespaces connection.Namespaces) (selection, error) {
 	if len(c.named) > 0 && len(namespaces.Names) == 0 {
-		return errors.New("-A cannot be combined with the name of a workload, and neither can --namespace-selector: " +
+		return selection{}, errors.New("-A cannot be combined with the name of a workload, and neither can --namespace-selector: " +
 			"use -n or --namespaces, or select the workloads with -l")
 	}
 	var named []workload.Key
@@ -39,9 +39,7 @@ func (c *selection) within(namespaces connection.Namespaces) error {
 			named = append(named, key)
 		}
 	}
-	c.named = named
-	c.in = namespaces
-	return nil
+	return selection{named: named, kinds: c.kinds, labels: c.labels, in: namespaces}, nil
 }
 
 // nameIn formats a workload, with its namespace if the command works in several.
@@ -164,7 +162,8 @@ func (c *selection) checkRolloutsSeen(ctx context.Context, cluster *connection.C
 	}
 	namespaces, err := cluster.Resolve(ctx, c.in)
 	for _, namespace := range namespaces {
-		if err := cluster.Client.List(ctx, &workload.RolloutList{}, client.InNamespace(namespace), client.Limit(1)); apierrors.IsForbidden(err) {
+		err := cluster.Client.List(ctx, &workload.RolloutList{}, client.InNamespace(namespace), client.Limit(1))
+		if apierrors.IsForbidden(err) {
 			return fmt.Errorf("cannot check whether Rollouts match; to leave them out, write deploy,sts,ds before -l: %w", err)
 		}
 	}

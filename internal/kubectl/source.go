@@ -80,7 +80,8 @@ func checkExists(query scan.Query, report *scan.Report) error {
 		return nil
 	}
 	if found {
-		return fmt.Errorf("%s was not found in %s: check the list of namespaces", query.Source.Entry(), connection.Namespaces{Names: lacking})
+		where := connection.Namespaces{Names: lacking}
+		return fmt.Errorf("%s was not found in %s: check the list of namespaces", query.Source.Entry(), where)
 	}
 	var owners []string
 	for _, source := range report.Sources {

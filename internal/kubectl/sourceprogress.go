@@ -108,8 +108,11 @@ func (p *sourceProgress) addRotation(source *scan.Source, query scan.Query) {
 		p.assumed = append(p.assumed, fmt.Sprintf("%s went back to an earlier value at %s: do not revoke that value; if you are rotating "+
 			"other keys, name them with --key, or set --changed-since", subject, utc(rotation.At)))
 	case rotation.State == observation.HistoryIncomplete:
-		p.assumed = append(p.assumed, "KICK's record of "+subject+" lacks some earlier values, so a rollback cannot be ruled out; "+
-			"if other keys change often, name the rotated keys with --key")
+		line := "KICK's record of " + subject + " lacks some of its values, so a rollback cannot be ruled out: check the value"
+		if len(rotation.Keys) > 0 && len(query.Rotation.Keys) == 0 {
+			line += ", or name the rotated keys with --key"
+		}
+		p.assumed = append(p.assumed, line)
 	case !rotation.Compared, source.ChangedAt.IsZero():
 		p.uncompared = append(p.uncompared, source.Namespace)
 	}
@@ -180,7 +183,8 @@ func (p *sourceProgress) conclude(out console, report *scan.Report, query scan.Q
 	var copies []string
 	for _, source := range report.Sources {
 		line := fmt.Sprintf("%s in namespace %s: %s", name, source.Namespace, source.Age(report.Now))
-		if rotation := source.Rotation; rotation.Compared && len(rotation.Keys) > 0 && !query.Rotation.Since.IsZero() {
+		sawChange := !source.ChangedAt.IsZero() && !query.Rotation.Since.IsZero()
+		if rotation := source.Rotation; sawChange && rotation.Compared && len(rotation.Keys) > 0 {
 			line += ", in " + keyList(rotation.Keys)
 		}
 		copies = append(copies, line)
@@ -191,7 +195,7 @@ func (p *sourceProgress) conclude(out console, report *scan.Report, query scan.Q
 	}
 	if slices.Sort(p.uncompared); len(p.uncompared) > 0 {
 		notes = append(notes, fmt.Sprintf("KICK has not compared the contents of %s in %s, so an earlier rollback cannot be ruled out: "+
-			"check the value before you revoke the old one.", name, connection.Namespaces{Names: p.uncompared}))
+			"check that it has the new value before you revoke the old one.", name, connection.Namespaces{Names: p.uncompared}))
 	}
 	for _, line := range slices.Concat(scan.Limited(copies), notes, scan.Limited(p.assumed)) {
 		out.say("%s", line)

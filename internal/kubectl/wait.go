@@ -70,7 +70,7 @@ func newWait(p *plugin) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVarP(&options.selector, "selector", "l", "", "Wait for the workloads with these labels")
 	options.namespaces.addTo(cmd, "With -l, secret/NAME or configmap/NAME, check all namespaces")
-	keysFlag(cmd, &options.keys, "With secret/NAME or configmap/NAME, the `keys` that are being rotated; changes of other keys do not count")
+	keysFlag(cmd, &options.keys, "With secret/NAME or configmap/NAME, the `keys` that are being rotated; other keys do not count")
 	flags.BoolVar(&options.strict, "strict", false, "Fail if a Pod cannot be verified, for example below a StatefulSet partition")
 	flags.Var(&options.changedSince, "changed-since", "Also wait for a change since this time, such as 2026-11-30T04:12:00Z or 10m (ago)")
 	durationFlag(cmd, &options.timeout, "timeout", 0, "How long to wait; 0 means no limit")
@@ -91,7 +91,7 @@ func (o waitOptions) workloads(namespace string, arguments []string) (selection,
 	case len(o.keys) > 0:
 		return chosen, errors.New("--key needs a Secret or ConfigMap: write secret/NAME in place of the workloads, or remove the flag")
 	case named:
-		return chosen, chosen.within(o.namespaces.chosen(namespace))
+		return chosen.within(o.namespaces.chosen(namespace))
 	}
 	if chosen.labels, err = parseSelector(o.selector); err == nil && chosen.labels.Empty() {
 		err = errors.New("the names of the workloads are missing: write KIND/NAME, such as deployment/web, or -l SELECTOR")

@@ -166,8 +166,8 @@ func (w *waiter) checkUnfollowedSecrets(ctx context.Context, pods []freshness.Po
 		case err != nil:
 			return fmt.Errorf("read the metadata of %s: %w", name, err)
 		case freshness.ReadBefore(reading.Source, source.LastWrite(metadata), pods):
-			return fmt.Errorf("cannot verify %s for %s: some Pods are older than its last write, and %s; run: kubectl kick restart %s -n %s",
-				reading.Source, shown(w.key), policy.SecretsNotFollowed, name, w.key.Namespace)
+			return fmt.Errorf("cannot verify %s for %s: some Pods are older than its last write, and %s; "+
+				"run: kubectl kick restart %s -n %s", reading.Source, shown(w.key), policy.SecretsNotFollowed, name, w.key.Namespace)
 		}
 	}
 	return nil

@@ -15,7 +15,6 @@ import (
 	"github.com/onsi/gomega/gexec"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kick-dev/kick/api/v1alpha1"
@@ -73,6 +72,12 @@ func withCopy(ctx context.Context, edit func(*v1alpha1.KickPolicySpec)) (*corev1
 	governed(ctx, edit, source, web)
 	nextSecond()
 	return source, web
+}
+
+// cronJob is between two runs for years.
+func cronJob(namespace, name string, uses ...use) *batchv1.CronJob {
+	template := batchv1.JobTemplateSpec{Spec: job(namespace, name, uses...).Spec}
+	return &batchv1.CronJob{ObjectMeta: metadata(namespace, name), Spec: batchv1.CronJobSpec{Schedule: "0 0 29 2 *", JobTemplate: template}}
 }
 
 func duringFreeze(spec *v1alpha1.KickPolicySpec) {
@@ -164,6 +169,35 @@ var _ = Describe("A rotation that goes wrong", func() {
 		Expect(shows(ctx, arguments...)).To(ContainSubstring("an earlier rollback cannot be ruled out"))
 	}, NodeTimeout(patience*2))
 
+	It("is not verified if KICK has seen the new value, and not the write after it", func(ctx SpecContext) {
+		source, web := withCopy(ctx, asIs)
+		since := rotationBegins()
+		rewrite(ctx, source, "new")
+		restarted(ctx, 1, web)
+		nextSecond()
+		change(ctx, source, func(s *corev1.Secret) {
+			s.Labels, s.Data["key"] = map[string]string{"kick.dev/ignore": "true"}, []byte("old")
+		})
+		shows(ctx, "restart", "secret/db", "-n", source.Namespace, "--wait")
+		Expect(shows(ctx, "restart", "secret/db", "-n", source.Namespace)).To(ContainSubstring("nothing to restart"))
+		restarted(ctx, 2, web)
+		Expect(refuses(ctx, "wait", "secret/db", "-n", source.Namespace, "--strict", since)).To(ContainSubstring("a rollback cannot be ruled out"))
+	}, NodeTimeout(patience*2))
+
+	It("does not overlook the copy of a CronJob in all namespaces, for a pipeline with only the restart role", func(ctx SpecContext) {
+		first, second := newNamespace(ctx), newNamespace(ctx)
+		name := "copy-of-" + first
+		source := secret(first, name, "old")
+		governed(ctx, asIs, source, deployment(first, "web", envFromSecret(name)))
+		kubectl(ctx, "create", "clusterrolebinding", name, "--clusterrole", "kick-restart", "--user", name)
+		DeferCleanup(func(ctx SpecContext) { kubectl(ctx, "delete", "clusterrolebinding", name) })
+		wait := []string{"wait", "secret/" + name, "-A", "--strict", "--as", name, rotationBegins()}
+		rewrite(ctx, source, "new")
+		Expect(shows(ctx, wait...)).To(ContainSubstring("the copies that no workload uses are not checked"))
+		create(ctx, secret(second, name, "old"), cronJob(second, "nightly", secretVolume(name)))
+		Expect(refuses(ctx, wait...)).To(ContainSubstring("The copy that cronjob/nightly uses in namespace " + second))
+	}, NodeTimeout(patience*2))
+
 	It("lets a ConfigMap return to earlier content, unless that undoes the awaited change", func(ctx SpecContext) {
 		namespace := newNamespace(ctx)
 		settings, web := configMap(namespace, "settings", "off"), deployment(namespace, "web", envFromConfigMap("settings"))
@@ -231,10 +265,7 @@ var _ = Describe("A rotation that goes wrong", func() {
 		name := "copy-of-" + first
 		idle := deployment(second, "idle", envFromSecret(name))
 		idle.Spec.Replicas = new(int32(0))
-		nightly := &batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Namespace: second, Name: "nightly"}}
-		nightly.Spec = batchv1.CronJobSpec{Schedule: "0 0 29 2 *", JobTemplate: batchv1.JobTemplateSpec{Spec: job(second, "nightly", secretVolume(name)).Spec}}
-		unrelated := nightly.DeepCopy()
-		unrelated.Name, unrelated.Spec.JobTemplate.Spec = "unrelated", job(second, "unrelated").Spec
+		nightly, unrelated := cronJob(second, "nightly", secretVolume(name)), cronJob(second, "unrelated")
 		create(ctx, secret(first, name, "1"), secret(second, name, "1"), deployment(first, "web", envFromSecret(name)), idle, nightly, unrelated)
 		podsStarted(ctx, first, 1)
 		for _, namespaces := range []string{"-A", "--namespaces=" + first + "," + second} {

@@ -24,7 +24,7 @@ var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
 // printed returns the block of a page that has some text.
 func printed(page, text string) string {
 	GinkgoHelper()
-	content, err := os.ReadFile(filepath.Join("../../docs", page))
+	content, err := os.ReadFile(filepath.Join("..", "..", "docs", page))
 	Expect(err).NotTo(HaveOccurred())
 	for _, block := range shellBlock.FindAllStringSubmatch(string(content), -1) {
 		if strings.Contains(block[1], text) {

@@ -39,9 +39,9 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [list]
-{{- /* A Job can declare a source in its annotations. */}}
+{{- /* A wait for a Secret looks for its other consumers too. */}}
 - apiGroups: [batch]
-  resources: [jobs]
+  resources: [cronjobs, jobs]
   verbs: [list]
 {{- if not .Values.watchNamespaces }}
 {{- /* Cluster policies select by the labels of the namespace. A RoleBinding grants only its own namespace. */}}

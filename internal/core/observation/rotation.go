@@ -24,7 +24,7 @@ type RotationState int
 const (
 	// Replaced: the old values are gone.
 	Replaced RotationState = iota
-	// FirstReadTooLate: the record begins after Since, so the old values are not known.
+	// FirstReadTooLate: the record begins after Since, or shows no change at all, so the old values are not known.
 	FirstReadTooLate
 	// RevertedEarlier: a key returned to an earlier value before the last change, and nothing says whether the rotation includes that key.
 	RevertedEarlier
@@ -131,6 +131,8 @@ func (r Record) stateOf(key KeyRecord, since time.Time) RotationState {
 		return Replaced
 	case key.hasOldValue(since), key.wentBack(since):
 		return RolledBack
+	case since.IsZero() && len(r.Earlier) == 0 && !r.Witnessed:
+		return FirstReadTooLate
 	case since.IsZero(), key.knownAt(since):
 		return Replaced
 	case r.FirstSight.Before(since):

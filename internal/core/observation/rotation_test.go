@@ -66,6 +66,7 @@ func TestWhetherTheOldValuesAreGone(t *testing.T) {
 		"a misspelt key":                          {"Ax Bx", 5, []string{"pasword"}, NoSuchKey, []string{"pasword"}},
 		"no time, and a rotation":                 {"Ax Bx", flagless, nil, Replaced, both},
 		"no time, and a key that came and went":   {"A- Ay A-", flagless, nil, Replaced, both},
+		"no time, and no change on record":        {"Bx", flagless, nil, FirstReadTooLate, both},
 		"no time, and a rollback":                 {"Ax Bx Ax", flagless, nil, RolledBack, password},
 		"no time, and a rollback of one key":      {"Ax By Ay", flagless, nil, RolledBack, password},
 		"no time, and a rotation after that":      {"Ax Bx Ax Cx", flagless, nil, Replaced, both},

@@ -3,6 +3,7 @@ package scan
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -32,14 +33,38 @@ func (i *inventory) readLastWrite(ctx context.Context) error {
 	case i.askKick(ctx):
 		i.standInForSources()
 		i.addListedSources()
+		return i.checkOtherCopies(ctx)
 	default:
 		i.unseen = append(i.unseen, sourcesUnseen(kind))
 	}
 	return nil
 }
 
+// checkOtherCopies is for a scan of all namespaces by answers. KICK does not answer for a copy that only a CronJob uses, or nothing.
+func (i *inventory) checkOtherCopies(ctx context.Context) error {
+	if i.namespace != metav1.NamespaceAll {
+		return nil
+	}
+	name := i.query.Source
+	i.notes = append(i.notes, "You may not list "+string(name.Kind)+"s, so the copies that no workload uses are not checked")
+	switch err := i.readCronJobs(ctx); {
+	case apierrors.IsForbidden(err):
+		i.unseen = append(i.unseen, cronJobsUnseen)
+	case err != nil:
+		return err
+	}
+	for _, cronJob := range i.cronJobs {
+		if _, answered := i.answers[source.Key{Namespace: cronJob.Namespace, Source: name}]; !answered {
+			i.unseen = append(i.unseen, "The copy that cronjob/"+cronJob.Name+" uses in namespace "+cronJob.Namespace+
+				": you may not read it, and KICK does not follow it")
+		}
+	}
+	i.cronJobs = nil
+	return nil
+}
+
 // askKick asks about the source of the query, through one managed consumer in each namespace. It reports whether KICK follows the
-// source in every namespace in which Pods use it. An error of the webhook does not say otherwise, because KICK may be restarting.
+// source in every namespace in which it is used. An error of the webhook does not say otherwise, because KICK may be restarting.
 func (i *inventory) askKick(ctx context.Context) (complete bool) {
 	i.answers = map[source.Key]facts.Reading{}
 	refused := false
@@ -65,7 +90,7 @@ func (i *inventory) askKick(ctx context.Context) (complete bool) {
 		consumes := i.mayUse(o, i.query.Source) || usesSource(o.uses(), i.query.Source)
 		return consumes && !asked
 	}
-	return len(i.answers) > 0 && !refused && !slices.ContainsFunc(i.withPods(), unanswered)
+	return len(i.answers) > 0 && !refused && !slices.ContainsFunc(slices.Collect(maps.Values(i.owners)), unanswered)
 }
 
 // mayUse reports whether an owner refers to a source. Without the list of sources, a matching pattern in its annotations has to do.

@@ -92,18 +92,22 @@ func (i *inventory) historyOf(key source.Key, followed bool, requested time.Time
 		h.doubt = "KICK may not have read the last write yet, which takes up to " + inspect.AssumeReadAfter.String()
 	}
 	h.unread = h.doubt != ""
-	told := instant.Latest(requested, last.LastChange)
+	h.setTime(instant.Latest(requested, last.LastChange))
+	return h
+}
+
+// setTime sets the time of the last change or write. told is the last change that a request or KICK's webhook has named.
+func (h *history) setTime(told time.Time) {
 	switch h.WrittenAt = h.written; {
 	case h.recorded() && !h.record.ChangedAt.Equal(h.record.FirstSight):
 		h.ChangedAt, h.WrittenAt = h.record.ChangedAt, time.Time{}
 	case told.Truncate(time.Second).After(h.written):
 		h.ChangedAt, h.WrittenAt, h.undated = told, time.Time{}, told
 	case !source.Dated(h.metadata):
-		h.WrittenAt, h.doubt = time.Time{}, "the "+string(key.Kind)+" has no timestamp in managedFields"
+		h.WrittenAt, h.doubt = time.Time{}, "the "+string(h.Kind)+" has no timestamp in managedFields"
 	case h.recorded():
 		h.WrittenAt = h.record.ChangedAt
 	}
-	return h
 }
 
 func (h *history) recorded() bool { return h.record != nil && !h.outdated }

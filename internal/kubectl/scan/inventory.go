@@ -119,7 +119,7 @@ func (i *inventory) read(ctx context.Context) error {
 		{i.readRequests, "The state of KICK's restarts is unknown: you do not have permission to list kickrequests", &i.notes},
 	}
 	if i.query.WithoutPods {
-		parts = append(parts, part{i.readCronJobs, "CronJobs: you do not have permission to list them", &i.unseen})
+		parts = append(parts, part{i.readCronJobs, cronJobsUnseen, &i.unseen})
 	}
 	for _, kind := range source.Kinds() {
 		wanted := i.query.Source.Kind == "" || i.query.Source.Kind == kind
@@ -143,6 +143,8 @@ func (i *inventory) read(ctx context.Context) error {
 	}
 	return nil
 }
+
+const cronJobsUnseen = "CronJobs: you do not have permission to list them"
 
 func sourcesUnseen(kind v1alpha1.SourceKind) string {
 	return string(kind) + "s: you do not have permission to list them, which the check needs to read their metadata"

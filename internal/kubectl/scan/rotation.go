@@ -43,6 +43,11 @@ func (h *history) checkRotation(rotation observation.Rotation) {
 		r.RotationResult = h.record.CheckRotation(rotation)
 	default:
 		r.RotationResult = h.checkWrites(rotation)
+		// KICK has seen the rotation, but not the write after it.
+		sawRotation := h.record != nil && !rotation.Since.IsZero() && !h.record.ChangedAt.Before(rotation.Since)
+		if sawRotation && r.State == observation.Replaced {
+			r.State = observation.HistoryIncomplete
+		}
 	}
 }
 
