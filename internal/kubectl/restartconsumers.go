@@ -178,34 +178,29 @@ func (r *consumerRestart) askAll(ctx context.Context, targets []consumer) (resta
 		target := targets[i].Target
 		results[i], refusals[i] = writer.ask(ctx, target.Workload, target.Scope, alreadyRestarting(target))
 	})
+	answers, deadline := make([]restartAnswer, len(targets)), r.Now().Add(answerPatience)
+	workqueue.ParallelizeUntil(ctx, parallelRequests, len(targets), func(i int) {
+		if refusals[i] == nil {
+			answers[i] = results[i].answer(ctx, r.session, r.options.dryRun, deadline)
+		}
+	})
 	if ctx.Err() != nil {
 		return nil, errors.New("interrupted while requesting the restarts; run the command again to request the rest")
 	}
-	deadline, hint := r.Now().Add(answerPatience), false
+	hint := false
 	for i, c := range targets {
-		a := results[i]
 		if refusals[i] != nil {
 			r.left[c.key()] = fmt.Sprintf("%s: the restart was refused: %v", c.key(), refusals[i])
 			continue
 		}
+		a := results[i]
 		a.name = nameIn(r.query.In, c.Target.Workload.Key)
-		begun := a.existed && !stored.WishWaits(a.request)
-		if begun && !stored.Restarting(&a.request.Status) && !c.Restart.Automatic {
-			r.left[c.key()] = c.namespace + ": " + c.Sentence()
+		hint = hint || answers[i].overridable
+		if why := r.whyBlocked(c, a, answers[i]); why != "" {
+			r.left[c.key()] = why
 			continue
 		}
-		answer := a.answer(ctx, r.session, r.options.dryRun, deadline)
-		hint = hint || answer.overridable
-		if c.Target.Workload.Rollout().Paused {
-			r.left[c.key()] = c.key() + ": the restart waits, because the Deployment is paused; to fix: kubectl rollout resume " +
-				c.Owner + " -n " + c.namespace
-			continue
-		}
-		if answer.needsAction && r.options.override {
-			r.left[c.key()] = c.key() + ": " + answer.text
-			continue
-		}
-		a.report(r.console, answer)
+		a.report(r.console, answers[i])
 		restarts = append(restarts, a)
 		if c.Target.Workload.Rollout().Partial {
 			r.left[c.key()] = c.key() + ": its rolling update partition keeps old Pods; to fix: lower the partition"
@@ -215,6 +210,23 @@ func (r *consumerRestart) askAll(ctx context.Context, targets []consumer) (resta
 		r.say("%s", overrideHint(installed))
 	}
 	return restarts, nil
+}
+
+// whyBlocked says why a restart will not replace the Pods of a consumer without further help, and is empty if it will. Without an
+// override, the user expects the restart to wait for the policies.
+func (r *consumerRestart) whyBlocked(c consumer, a asked, answer restartAnswer) string {
+	begun := a.existed && !stored.WishWaits(a.request)
+	switch {
+	case begun && !stored.Restarting(&a.request.Status) && !c.Restart.Automatic:
+		return c.namespace + ": " + c.Sentence()
+	case c.Target.Workload.Rollout().Paused:
+		return fmt.Sprintf("%s: the restart waits, because the Deployment is paused; to fix: kubectl rollout resume %s -n %s",
+			c.key(), c.Owner, c.namespace)
+	case answer.needsAction && r.options.override:
+		return c.key() + ": " + answer.text
+	default:
+		return ""
+	}
 }
 
 // alreadyRestarting makes a second run restart nothing again.

@@ -68,6 +68,6 @@ func leak(ctx context.Context, b *bench) error {
 	}
 	name := fmt.Sprintf("leak, %d consumers in %d namespaces", len(consumers), len(copies))
 	b.report.add(name, "until the command returns", took.Seconds(), "s").atMost(leakSeconds)
-	b.report.add(name, "until the last rollout", slices.Max(latencies).Seconds(), "s")
+	b.report.add(name, "until the last restart begins", slices.Max(latencies).Seconds(), "s")
 	return b.k8s.Delete(ctx, freeze)
 }
