@@ -47,7 +47,8 @@ func (i *inventory) restartOf(u *use, consumer *Consumer) Restart {
 	manual := o.waitingManual()
 	begun := o.request != nil && consumer.Target.Restarted(&o.request.Status)
 	restart := i.restarterOf(u, consumer.Pods)
-	if begun || manual != nil {
+	requested := begun || manual != nil
+	if requested && !restart.Unknown {
 		restart = u.requestedRestart(restart)
 	}
 	scope := o.scope.ResumedFor(manual)
